@@ -26,7 +26,7 @@ from scheduler.services.projection import differences
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Question
-from tests.dashboard.edits.forecasting import forecast_last
+from tests.dashboard.board.edits.forecasting import forecast_last
 from tests.scheduler.commands import written
 from tests.scheduler.runner.running import turns
 from tests.what_if.asking import ask_command, read

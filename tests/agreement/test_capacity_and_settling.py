@@ -10,7 +10,7 @@ from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.commands import Schedule
 from scheduler.what_if.baseline import Baseline
 from tests.agreement.what_if_entry_points import ask_everywhere
-from tests.dashboard.dock.builders import ShownDock
+from tests.dashboard.board.dock.builders import ShownDock
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.assistant_client import Assistant

@@ -27,8 +27,8 @@ from tests.agreement.change_cases import (
     generate_ruled_case,
 )
 from tests.agreement.known_changes import BREAKS, CLAIM, FORECAST_WORDS, HIGH, KNOWN, NODES, SHOP, WEB
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run, forecast_last
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import check_forecast_counts, finish_run, forecast_last
 from tests.sampling import IS_FULL
 from tests.scheduler.assistant_client import Assistant
 from tests.what_if import manifests as build

@@ -24,8 +24,8 @@ from tests.agreement.count_cases import (
     run_pod_set,
     run_pods,
 )
-from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
-from tests.dashboard.frames.fetching import fetch_status_text
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.board.frames.fetching import fetch_status_text
 from tests.dashboard.kube.client import KubeClient
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer

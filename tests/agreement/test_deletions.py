@@ -16,8 +16,8 @@ from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.question import Question
 from tests.agreement.change_cases import ANCHOR, HELM
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.dashboard.roles import ApiClient, create_user
 from tests.engine.garbage_cases import CRON, build_service, build_set
 from tests.engine.storage_builders import a_class

@@ -24,8 +24,8 @@ from scheduler.store.visibility import limit_values
 from scheduler.what_if.comparison import compare_states
 from tests.agreement.change_cases import build_autoscaler, build_object, build_workload
 from tests.agreement.run_entry_points import set_readiness
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run, forecast_last
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import check_forecast_counts, finish_run, forecast_last
 from tests.scheduler.admin.admin_page import run_action
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run

@@ -11,7 +11,7 @@ from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.models import Node, Pod
 from scheduler.services.projection.rebuild import differences
 from tests.agreement import fact_cases as cases
-from tests.dashboard.edits.editing import import_objects
+from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.kube.client import PODS, KubeClient
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_node

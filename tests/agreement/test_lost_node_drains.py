@@ -11,10 +11,10 @@ from scheduler.fixes.search import Search
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.undo import undo
 from tests.agreement.drain_cases import CASES, DB, STUCK_DB, WAITING, build_node
-from tests.dashboard.edits.forecasting import finish_run
-from tests.dashboard.frames.fetching import fetch_status, fetch_status_text
+from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.frames.fetching import fetch_status, fetch_status_text
+from tests.dashboard.board.status.status_line import read_note, read_sentence
 from tests.dashboard.kube.client import PODS, KubeClient
-from tests.dashboard.status.status_line import read_note, read_sentence
 from tests.dashboard.what_if.pages import PAGE, answer
 from tests.scheduler.admin.admin_page import run_action
 from tests.what_if.asking import ask

@@ -12,8 +12,8 @@ from scheduler import store
 from scheduler.analysis import node_bricks
 from scheduler.reports.picture.cluster import draw_cluster
 from scheduler.services.profiles import change_version
-from tests.dashboard.dock.builders import ShownDock
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.dock.builders import ShownDock
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.saved_runs import create_cluster, expand, play, save_run, unpack
 from tests.scheduler.builders import a_node, a_pod
 

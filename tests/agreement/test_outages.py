@@ -10,7 +10,7 @@ from scheduler.services import forecasts
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.node_loss import MAX_SEPARATE_NODES
 from scheduler.what_if.question import Question
-from tests.dashboard.edits.forecasting import import_production
+from tests.dashboard.board.edits.forecasting import import_production
 from tests.what_if.manifests import ZONE, deployment, node, running, tolerating
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

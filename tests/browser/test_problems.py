@@ -7,7 +7,7 @@ from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.layout import find_layout_faults
-from tests.dashboard.edits.forecasting import finish_run
+from tests.dashboard.board.edits.forecasting import finish_run
 from tests.scheduler.management.builders import REAL
 
 

@@ -8,8 +8,8 @@ from django.urls import reverse
 from scheduler import services
 from scheduler.management.bootstrap import add_production_demo
 from scheduler.services.imports import DEMOS
-from tests.dashboard.frames.fetching import fetch_status
-from tests.dashboard.status.status_line import read_sentence, read_text
+from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.status.status_line import read_sentence, read_text
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 

@@ -8,9 +8,9 @@ from scheduler.engine.errors import Refused
 from scheduler.selectors import problems
 from scheduler.selectors.past import as_of
 from tests.agreement.change_cases import build_workload
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, get_last_edit
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 

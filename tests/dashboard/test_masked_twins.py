@@ -21,7 +21,7 @@ from scheduler.services.commit import execute
 from scheduler.store.visibility import limit_values
 from tests import sensitive, twins
 from tests.dashboard import routes
-from tests.dashboard.frames.fetching import fetch_status_text
+from tests.dashboard.board.frames.fetching import fetch_status_text
 from tests.dashboard.twin_clusters import (
     JOBS,
     administrator,  # noqa: F401

@@ -13,7 +13,7 @@ from scheduler.engine.formatting import strip_markup
 from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.services.imports import DEMOS, cluster_import
-from tests.dashboard.dock.builders import ShownDock
+from tests.dashboard.board.dock.builders import ShownDock
 from tests.sampling import keep_quick, sample_cases
 from tests.scheduler.commands import run
 

@@ -18,7 +18,7 @@ from dashboard.queue.schemas import Lane
 from scheduler import services, store
 from scheduler.models import Cluster, Pod
 from scheduler.store import summary
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

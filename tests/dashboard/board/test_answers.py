@@ -8,7 +8,7 @@ from dashboard.cycles.presenters.filters import abbreviate_reasons
 from scheduler import services, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec.codec import encode_checkpoint
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

@@ -7,7 +7,7 @@ from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.manifests.demo.autoscaled import DRAINING
 from scheduler.manifests.samples import BY_SLUG
 from scheduler.models import Cluster
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

@@ -11,7 +11,7 @@ from dashboard.queue.schemas import Lane
 from scheduler import services, store
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.execution import live_clock
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

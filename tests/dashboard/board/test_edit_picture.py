@@ -6,11 +6,11 @@ from scheduler import services
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.harm_at_end import load_groups_at_end
 from scheduler.services import what_if_tasks
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, get_last_edit, import_production
-from tests.dashboard.frames.fetching import fetch_frame, fetch_late_frame, fetch_timeline
-from tests.dashboard.picture.drawing import read_picture
-from tests.dashboard.status.status_line import read_sentence
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, import_production
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame, fetch_timeline
+from tests.dashboard.board.picture.drawing import read_picture
+from tests.dashboard.board.status.status_line import read_sentence
 from tests.scheduler.builders import a_node, a_pod
 
 pytestmark = pytest.mark.django_db

@@ -18,7 +18,7 @@ from scheduler.services import forecasts
 from scheduler.services.projection.rebuild import differences
 from scheduler.services.reruns import edit_at
 from scheduler.what_if.forecast.wording import describe_forecast
-from tests.dashboard.frames.fetching import fetch_frame, fetch_status
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status
 from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.mirror.feed import Feed
 

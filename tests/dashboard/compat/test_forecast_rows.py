@@ -8,10 +8,10 @@ from scheduler.services.draws import use_keyed_draws
 from scheduler.services.imports import DEMOS
 from scheduler.services.workloads import workloads_scale
 from tests import twins
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, get_last_edit
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit
+from tests.dashboard.board.status.status_line import read_sentence
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.status.status_line import read_sentence
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 

@@ -5,9 +5,15 @@ from collections import Counter
 import pytest
 from django.utils.html import strip_tags
 
-from tests.dashboard.dock.builders import send_edit
-from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
-from tests.dashboard.picture.drawing import build_workload, check_bricks, create_cluster, read_picture, read_tables
+from tests.dashboard.board.dock.builders import send_edit
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.board.picture.drawing import (
+    build_workload,
+    check_bricks,
+    create_cluster,
+    read_picture,
+    read_tables,
+)
 from tests.scheduler.builders import a_cluster, a_node
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -14,7 +14,7 @@ from scheduler.models import Pod
 from scheduler.models.edit import Edit
 from scheduler.selectors.problems import get_audit
 from scheduler.services.workloads import workloads_scale
-from tests.dashboard.edits.editing import (
+from tests.dashboard.board.edits.editing import (
     DEPLOYMENT,
     PAGE,
     WEB,

@@ -8,7 +8,7 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.settings import Settings
 from scheduler.models.edit import Edit
 from tests.agreement.known_changes import KNOWN
-from tests.dashboard.edits.editing import import_objects, read_log
+from tests.dashboard.board.edits.editing import import_objects, read_log
 from tests.scheduler.builders import START_US, a_deployment, a_node
 from tests.scheduler.commands import run
 from tests.scheduler.playing import patch

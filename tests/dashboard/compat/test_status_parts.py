@@ -10,9 +10,9 @@ from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.services import forecasts
 from scheduler.services.restrictions import restrict_cluster
+from tests.dashboard.board.status.status_line import read_sentence
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.status.status_line import read_sentence
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db

@@ -9,7 +9,7 @@ from scheduler import execution, services
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.values.draw import draw
 from scheduler.services.imports import DEMOS
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_started_cycles, load_cycle_numbers
 from scheduler.services import cycle_step, undo
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -6,7 +6,7 @@ import re
 from django.utils.html import strip_tags
 
 from scheduler.models import Event
-from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.kube.client import PODS, build_deployment, build_pod, require_success
 
 

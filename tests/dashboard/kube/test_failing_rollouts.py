@@ -9,7 +9,7 @@ from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
 from scheduler.services.commit import write
 from scheduler.services.projection.rebuild import differences
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod, require_success
 
 

@@ -15,7 +15,7 @@ from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
 from scheduler.services import cycle_step, undo
-from tests.dashboard.edits.forecasting import forecast_last
+from tests.dashboard.board.edits.forecasting import forecast_last
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user, log_in
 from tests.sensitive import CANARY, build_secret

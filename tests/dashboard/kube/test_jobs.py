@@ -12,8 +12,8 @@ from scheduler.services.commit import write
 from scheduler.services.objects import manifest_of
 from scheduler.services.undo import undoables
 from scheduler.what_if.run import Run
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
-from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.kube.client import PODS, build_pod, require_success
 
 JOBS, CRON_JOBS = (f"apis/batch/v1/namespaces/default/{plural}" for plural in ("jobs", "cronjobs"))

@@ -5,11 +5,11 @@ import pytest
 from scheduler import services, store
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import strip_markup
-from tests.dashboard.edits.forecasting import forecast_last
-from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.board.edits.forecasting import forecast_last
+from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.status.status_line import read_note, read_sentence
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_deployment, list_waiting
-from tests.dashboard.status.status_line import read_note, read_sentence
 
 pytestmark = [pytest.mark.sqlite_only, pytest.mark.slow]
 NAMESPACE = "api/v1/namespaces/default"

@@ -23,8 +23,8 @@ from scheduler.services.commit import execute
 from scheduler.services.projection.rebuild import differences
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.runs import run_live, run_pause
-from tests.dashboard.edits.forecasting import finish_run
-from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.kube.client import (
     CONFIG_MAPS,
     DEPLOYMENTS,

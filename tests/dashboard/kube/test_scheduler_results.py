@@ -10,7 +10,7 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
 from scheduler.services.projection.rebuild import differences
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.kube.client import PODS, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_pod, fail, list_cycles, read_status, read_text
 from tests.scheduler.builders import a_node

@@ -15,8 +15,8 @@ from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
 from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
-from tests.dashboard.frames.fetching import fetch_frame, fetch_status, fetch_timeline
-from tests.dashboard.status.status_line import read_detail
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status, fetch_timeline
+from tests.dashboard.board.status.status_line import read_detail
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed, change_randomly

@@ -10,7 +10,7 @@ from django.utils import timezone
 from scheduler.models import Cluster, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services.retention import prune_history
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.manifests.api_server import api  # noqa: F401
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run

@@ -9,8 +9,8 @@ from scheduler.engine.commands import DrainNodes
 from scheduler.manifests.sources import Source
 from scheduler.selectors.run_losses import describe_losses
 from scheduler.services.imports import cluster_import
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.diagnosis.objects import event, merge, node, pod
 from tests.scheduler.commands import run
 

@@ -5,7 +5,7 @@ import pytest
 from scheduler import services, store
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.settings import Settings, set_version
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster
 
 PACKING = [{"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}]

@@ -10,7 +10,7 @@ from dashboard.queue.schemas import Diagram
 from scheduler import services, store
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.state.moves import Move
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import START_US, a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed, failing

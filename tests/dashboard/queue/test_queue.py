@@ -12,7 +12,7 @@ from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.settings import PRESETS
 from scheduler.models import Cluster, Event
 from scheduler.selectors.rejections import get_last_rejections
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

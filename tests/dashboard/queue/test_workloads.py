@@ -1,7 +1,7 @@
 """A long queue is grouped by workload."""
 
 from dashboard.queue.presenters import cards
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster, a_pod
 
 

@@ -17,7 +17,7 @@ from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.services.tokens import create_api_token
 from tests import sensitive
-from tests.dashboard.frames.fetching import fetch_late_frame
+from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.dashboard.roles import create_user, log_in
 from tests.saved_runs import create_cluster, expand, play, save_run, unpack
 from tests.scheduler.builders import a_node, a_pod

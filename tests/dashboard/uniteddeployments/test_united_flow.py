@@ -8,7 +8,7 @@ from dashboard.uniteddeployments.presenters.summary import Moment, describe_repl
 from scheduler import services
 from scheduler.engine.settings import Settings
 from tests.autoscaler_inputs import a_pool
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_node

@@ -10,8 +10,8 @@ from scheduler.models import Cluster, Pod, UnitedDeployment
 from scheduler.services.commit import execute
 from scheduler.services.imports import rollout_create
 from scheduler.services.steps import take_step
-from tests.dashboard.frames.fetching import fetch_frame, fetch_status
-from tests.dashboard.status.status_line import read_note, read_text
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status
+from tests.dashboard.board.status.status_line import read_note, read_text
 from tests.dashboard.uniteddeployments.united_page import ADDRESS, made, rows, told
 from tests.engine.united_builders import in_zone
 from tests.engine.workload_world import a_united_deployment

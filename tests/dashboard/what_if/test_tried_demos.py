@@ -18,7 +18,7 @@ from scheduler.services.imports import DEMOS
 from scheduler.services.purposes import describe_assumptions, report_purpose
 from scheduler.services.undo import undo_to
 from scheduler.services.what_if_tasks import run_waiting_tasks
-from tests.dashboard.edits.forecasting import finish_run, get_last_edit, list_steps
+from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, list_steps
 from tests.sampling import IS_FULL
 from tests.what_if.manifests import deployment
 

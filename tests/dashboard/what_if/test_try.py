@@ -22,10 +22,10 @@ from scheduler.services.purposes import describe_assumptions, report_purpose
 from scheduler.services.undo import undo
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.what_if.question import Question
-from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
-from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.status.status_line import read_sentence
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.status.status_line import read_sentence
 from tests.dashboard.what_if.pages import PAGE, answer, read_heading
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
 

@@ -9,8 +9,8 @@ from scheduler import services
 from scheduler.models import Node
 from scheduler.selectors.placement_record import load_placement_records
 from scheduler.services.workloads import workloads_scale
-from tests.dashboard.edits.editing import WEB, import_objects
-from tests.dashboard.edits.forecasting import finish_run, import_production
+from tests.dashboard.board.edits.editing import WEB, import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, import_production
 from tests.what_if import manifests as build
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]

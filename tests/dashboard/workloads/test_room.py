@@ -4,9 +4,9 @@ import pytest
 
 from scheduler import services
 from scheduler.models import Cluster
-from tests.dashboard.dock.builders import send_edit, settle
-from tests.dashboard.frames.fetching import fetch_status
-from tests.dashboard.status.status_line import read_note
+from tests.dashboard.board.dock.builders import send_edit, settle
+from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.status.status_line import read_note
 from tests.dashboard.uniteddeployments.united_page import made
 from tests.scheduler.playing import run
 from tests.scheduler.run_stories import finish

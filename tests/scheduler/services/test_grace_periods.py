@@ -32,8 +32,8 @@ from scheduler.services.undo import undoables
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question
-from tests.dashboard.edits.forecasting import forecast_last
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.edits.forecasting import forecast_last
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import START_US, a_claim, a_deployment, a_node, a_pod, a_volume
 from tests.scheduler.commands import run, written

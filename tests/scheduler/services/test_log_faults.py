@@ -14,7 +14,7 @@ from scheduler.models import Cluster, Event
 from scheduler.services.commit import write
 from scheduler.services.imports import DEMOS
 from scheduler.services.log_faults import find_first_contradiction
-from tests.dashboard.frames.fetching import fetch_late_frame
+from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.scheduler.builders import a_node, a_pod
 
 pytestmark = pytest.mark.django_db

@@ -10,8 +10,8 @@ from scheduler import store
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
 from scheduler.services import forecasts, snapshot_analyses, steps
 from scheduler.store.visibility import limit_values
-from tests.dashboard.edits.editing import LARGE, import_objects
-from tests.dashboard.edits.forecasting import get_last_edit, import_production
+from tests.dashboard.board.edits.editing import LARGE, import_objects
+from tests.dashboard.board.edits.forecasting import get_last_edit, import_production
 from tests.sampling import IS_FULL
 from tests.scheduler.playing import make_random_edit
 from tests.what_if import manifests as build

@@ -22,7 +22,7 @@ from scheduler.services import run_start
 from scheduler.services.fixes import branch_with_remedy, find_pod_remedy
 from scheduler.services.sql import insert_values
 from scheduler.services.write_failures import STOP_REASON, has_recent_failure, record_success
-from tests.dashboard.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.admin.admin_page import edited, opened, page, run_action
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.runner.running import runner, seqs, turns

@@ -12,7 +12,7 @@ from scheduler.services.draws import use_keyed_draws
 from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.what_if.forecast.report import complete_result
-from tests.dashboard.edits.forecasting import annotate, finish_run, get_last_edit, import_production, list_steps
+from tests.dashboard.board.edits.forecasting import annotate, finish_run, get_last_edit, import_production, list_steps
 from tests.sampling import IS_FULL
 from tests.scheduler.playing import list_decisions, make_random_edit, read_head, read_run
 

@@ -6,7 +6,7 @@ import pytest
 from django.utils.html import strip_tags
 
 from scheduler.models import Node, Pod
-from tests.dashboard.edits.forecasting import finish_run
+from tests.dashboard.board.edits.forecasting import finish_run
 from tests.reports.drawn_picture import read_drawn_nodes
 from tests.scheduler.builders import a_cluster, a_pod
 

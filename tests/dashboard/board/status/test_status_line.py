@@ -14,9 +14,9 @@ from scheduler.models import Cluster
 from scheduler.services import forecasts
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
-from tests.dashboard.frames.fetching import fetch_status
-from tests.dashboard.status.status_line import read_note, read_sentence, read_text
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.status.status_line import read_note, read_sentence, read_text
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.what_if.manifests import workload
 

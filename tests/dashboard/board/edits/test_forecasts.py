@@ -21,9 +21,9 @@ from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
 from tests import twins
 from tests.agreement.change_cases import generate_case
-from tests.dashboard.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
-from tests.dashboard.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
+from tests.dashboard.board.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
 from tests.scheduler.builders import a_node, a_pod

@@ -10,10 +10,16 @@ from scheduler import services, store
 from scheduler.analysis.board_nodes import NodeReader, Reading
 from scheduler.models import Pod
 from scheduler.models.edit import Edit
-from tests.dashboard.dock.builders import WEB, send_edit, settle
-from tests.dashboard.edits.forecasting import finish_run
-from tests.dashboard.frames.fetching import fetch_frame, fetch_late_frame
-from tests.dashboard.picture.drawing import build_workload, check_bricks, create_cluster, read_picture, read_tables
+from tests.dashboard.board.dock.builders import WEB, send_edit, settle
+from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame
+from tests.dashboard.board.picture.drawing import (
+    build_workload,
+    check_bricks,
+    create_cluster,
+    read_picture,
+    read_tables,
+)
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -6,10 +6,10 @@ from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.workloads import workloads_scale
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run
-from tests.dashboard.frames.fetching import fetch_late_frame
-from tests.dashboard.picture.drawing import read_picture
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.frames.fetching import fetch_late_frame
+from tests.dashboard.board.picture.drawing import read_picture
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 

@@ -18,8 +18,8 @@ from scheduler.services.imports import DEMOS
 from scheduler.what_if.forecast.report import complete_result
 from scheduler.what_if.forecast.table import get_table
 from scheduler.what_if.shared_launches import align_launches
-from tests.dashboard.dock.builders import WEB, send_edit
-from tests.dashboard.edits.forecasting import annotate, finish_run, get_last_edit
+from tests.dashboard.board.dock.builders import WEB, send_edit
+from tests.dashboard.board.edits.forecasting import annotate, finish_run, get_last_edit
 from tests.reports.drawn_picture import read_drawn_nodes
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_deployment, a_node

@@ -12,7 +12,7 @@ from scheduler.selectors.edits import load_edits
 from scheduler.services import what_if
 from scheduler.services.imports import DEMOS
 from scheduler.services.what_if_tasks import run_waiting_tasks
-from tests.dashboard.dock.builders import (
+from tests.dashboard.board.dock.builders import (
     WEB,
     an_hpa,
     an_object,
@@ -22,7 +22,7 @@ from tests.dashboard.dock.builders import (
     send_edit,
     settle,
 )
-from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.roles import create_user, log_in
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod

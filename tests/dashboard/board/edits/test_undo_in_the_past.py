@@ -5,8 +5,8 @@ import re
 import pytest
 
 from scheduler import services
-from tests.dashboard.edits.editing import list_actions
-from tests.dashboard.frames.fetching import fetch_edits_menu
+from tests.dashboard.board.edits.editing import list_actions
+from tests.dashboard.board.frames.fetching import fetch_edits_menu
 from tests.scheduler.builders import a_cluster
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

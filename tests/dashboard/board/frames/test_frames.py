@@ -9,7 +9,7 @@ from dashboard.board.frames import presenters
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.services import forecasts
-from tests.dashboard.frames.fetching import fetch
+from tests.dashboard.board.frames.fetching import fetch
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db

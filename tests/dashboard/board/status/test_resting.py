@@ -6,9 +6,9 @@ import pytest
 
 from scheduler import services
 from scheduler.services.imports import DEMOS
-from tests.dashboard.edits.forecasting import finish_run
-from tests.dashboard.frames.fetching import fetch_status
-from tests.dashboard.status.status_line import read_sentence, read_text
+from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.status.status_line import read_sentence, read_text
 from tests.scheduler.builders import a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]

@@ -13,8 +13,8 @@ from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
 from scheduler.what_if.forecast.reasons import make_clause
 from scheduler.what_if.tense import Tense
-from tests.dashboard.edits.editing import WEB, import_objects
-from tests.dashboard.edits.forecasting import forecast_last
+from tests.dashboard.board.edits.editing import WEB, import_objects
+from tests.dashboard.board.edits.forecasting import forecast_last
 from tests.scheduler.builders import a_node, a_pod
 from tests.what_if import manifests as build
 

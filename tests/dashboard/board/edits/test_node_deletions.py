@@ -6,8 +6,8 @@ from scheduler import services
 from scheduler.admin.node_actions import describe_deletion
 from scheduler.engine.objects import merge_patch
 from scheduler.models import Node
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.what_if import manifests as build
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from scheduler import services
-from tests.dashboard.dock.builders import WEB, ShownDock, an_hpa, an_owned_pod, create_settled, send_edit
+from tests.dashboard.board.dock.builders import WEB, ShownDock, an_hpa, an_owned_pod, create_settled, send_edit
 from tests.dashboard.roles import create_user, log_in
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod

@@ -25,7 +25,7 @@ def fetch_late_frame(client, name, **query):
 
 
 def fetch_status(client, name, **query):
-    """Return the HTML of the late frame's status line, which `tests/dashboard/status/status_line.py` reads."""
+    """Return the HTML of the late frame's status line, which `tests/dashboard/board/status/status_line.py` reads."""
     return fetch_late_frame(client, name, **query)["status"]
 
 

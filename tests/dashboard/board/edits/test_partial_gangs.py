@@ -4,8 +4,8 @@ import pytest
 
 from scheduler import services
 from scheduler.selectors.problems import get_audit
-from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.what_if import manifests as build
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -18,7 +18,7 @@ from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.services.imports import autoscaled_create
 from scheduler.services.workloads import workloads_scale
-from tests.dashboard.edits.editing import (
+from tests.dashboard.board.edits.editing import (
     DEPLOYMENT,
     PAGE,
     WEB,
@@ -31,7 +31,7 @@ from tests.dashboard.edits.editing import (
     read_log,
     restore,
 )
-from tests.dashboard.edits.forecasting import finish_run, run_edit
+from tests.dashboard.board.edits.forecasting import finish_run, run_edit
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
 from tests.what_if.custom_resources import postgres

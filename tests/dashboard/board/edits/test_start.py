@@ -14,8 +14,8 @@ from scheduler.models.edit import Edit
 from scheduler.services import forecasts, withholding
 from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
-from tests.dashboard.edits.editing import list_actions, list_messages, read_log, restore
-from tests.dashboard.frames.fetching import fetch_edits_menu, fetch_late_frame
+from tests.dashboard.board.edits.editing import list_actions, list_messages, read_log, restore
+from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
 

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler import services
 from scheduler.services.imports import DEMOS
-from tests.dashboard.frames.fetching import fetch
+from tests.dashboard.board.frames.fetching import fetch
 from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
