@@ -21,7 +21,7 @@ def may_try(request: HttpRequest, cluster: Cluster) -> bool:
 
 
 def read_moment(request: HttpRequest) -> Moment | None:
-    """Return the past moment that the form's `edits/_rewind.html` names, or None for the present."""
+    """Return the past moment that the form's `board/edits/_rewind.html` names, or None for the present."""
     if not (text := request.POST.get("rewind", "")):
         return None
     at, head = map(parse_whole_number, text.partition("-")[::2])

@@ -34,7 +34,7 @@ def show_menu(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     presenter = _build_presenter(request, cluster)
     presenter.log = get_edit_log(request, cluster, presenter.seq)
     here, frame = get_next_url(request, cluster), {"edits": presenter.render_edits()}
-    return show(request, "edits/_holder.html", "", cluster, here=here, at=presenter.view.at, first_frame=frame)
+    return show(request, "board/edits/_holder.html", "", cluster, here=here, at=presenter.view.at, first_frame=frame)
 
 
 @cluster_view

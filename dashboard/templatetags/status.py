@@ -31,7 +31,7 @@ def load_first_frame(context: template.RequestContext) -> Frame | None:
     return present_first_frame(context.request, context["cluster"], view)
 
 
-@register.inclusion_tag("status/_frame.html", takes_context=True)
+@register.inclusion_tag("board/status/_frame.html", takes_context=True)
 def status_line(context: template.RequestContext) -> dict[str, Any]:
     names = ("cluster", "has_timeline", "here", "perms", "request")
     return {"first_frame": load_first_frame(context), **{name: context.get(name) for name in names}}

@@ -1,5 +1,5 @@
 // @ts-check
-// Makes the forms that have edits/_rewind.html edit the moment on screen, which Back and Step change without a reload.
+// Makes the forms that have board/edits/_rewind.html edit the moment on screen, which Back and Step change without a reload.
 import { locateMoment } from './past.js';
 
 const { dataset } = document.documentElement;

@@ -1,5 +1,5 @@
 // @ts-check
-// The status line's HTML, with its disclosure and its refusal. See templates/status/.
+// The status line's HTML, with its disclosure and its refusal. See templates/board/status/.
 import { LOG_IN } from './commands.js';
 import { announce, h, setText } from './dom.js';
 import { parseHtml } from './picture/server-html.js';

@@ -46,7 +46,7 @@ def show_dock(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         dock = present_nodes(state, selection) if selection.has_nodes else present_workload(state, selection.key, owner)
     return show(
         request,
-        "dock/dock.html",
+        "board/dock/dock.html",
         "",
         cluster,
         dock=dock,

@@ -40,7 +40,7 @@ def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     log, since = get_edit_log(request, cluster, cluster.seq), read_number(request, "since", 0)
     edits = forecasts.list_edits_since(cluster, since, cluster.seq)
     if not edits:
-        return show(request, "edits/unedited.html", "what-if", cluster)
+        return show(request, "board/edits/unedited.html", "what-if", cluster)
     if not all(forecasts.is_forecastable(cluster, edit) for edit in edits):
         query = f"base={cluster.name}&base_event={max(since - 1, log.snapshot_seq)}&event={cluster.seq}"
         return redirect(f"{reverse('what-if-compare', args=(cluster.name,))}?{query}")
@@ -50,7 +50,9 @@ def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         raise PageNotFound(f"No forecast: {error}") from error
     forecast, effects = forecasts.summarize_pair(pair, edits[-1]), list_effects(pair)
     if forecast.is_undecided:
-        return show(request, "edits/undecided.html", "what-if", cluster, heading=strip_markup(forecast.outcome.heading))
+        return show(
+            request, "board/edits/undecided.html", "what-if", cluster, heading=strip_markup(forecast.outcome.heading)
+        )
     return show(
         request,
         "what_if/result.html",

@@ -218,6 +218,6 @@ def _show_refusal(request: HttpRequest, cluster: Cluster, at: int, refusal: Refu
         "may_retry": isinstance(refusal, NotNow),
         "fields": [(name, value) for name in names for value in request.POST.getlist(name)],
     }
-    response = show(request, "edits/refused.html", "", cluster, **context)
+    response = show(request, "board/edits/refused.html", "", cluster, **context)
     response.status_code = 409
     return response

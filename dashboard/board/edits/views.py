@@ -71,4 +71,4 @@ def offer_branch(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     address = get_next_url(request, cluster)
     if not hasattr(cluster, "mirror"):
         return redirect(address)
-    return show(request, "edits/offer.html", "", cluster, here=address, at=read_at_seq(request, cluster))
+    return show(request, "board/edits/offer.html", "", cluster, here=address, at=read_at_seq(request, cluster))

@@ -237,7 +237,10 @@ class FramePresenter:
         """Return the frame's `status` and `flags`."""
         line = self.line
         flags = {"is_done": line.is_done, "is_at_start": line.is_at_start, "is_first": line.is_first}
-        return {"status": self._render("status/_line.html", line=line), "flags": flags if line.is_complete else {}}
+        return {
+            "status": self._render("board/status/_line.html", line=line),
+            "flags": flags if line.is_complete else {},
+        }
 
     def render_edits(self) -> str:
         if self._is_mirror:
@@ -247,7 +250,7 @@ class FramePresenter:
         else:
             menu = build_edit_menu(self.cluster, self.log)
         entries = [self._render_edit(entry, is_last=entry is menu.entries[-1]) for entry in menu.entries]
-        return self._render("edits/_menu.html", menu=menu, entries=entries, edit_log=self.log)
+        return self._render("board/edits/_menu.html", menu=menu, entries=entries, edit_log=self.log)
 
     def _render_edit(self, entry: object, *, is_last: bool) -> str:
         values = {
@@ -257,7 +260,7 @@ class FramePresenter:
             "can_edit": self.context["can_edit"],
             "compare_url": self._compare_url,
         }
-        return _edit_entries.get_or_create(repr(values), lambda: render_to_string("edits/_entry.html", values))
+        return _edit_entries.get_or_create(repr(values), lambda: render_to_string("board/edits/_entry.html", values))
 
     @cached_property
     def _compare_url(self) -> str:

@@ -44,7 +44,9 @@ def render_differences(pair: RunPair) -> str:
         entries = [_build_entry(row, downtimes.get(row.owner), shares_name=names[row.owner[1:]] > 1) for row in members]
         is_harmed = members[0].rank <= Rank.PENDING
         columns.insert(place, build_column(f"{subject} {predicate}", _find_shared_reason(members), is_harmed, entries))
-    return render_line("board/_harmed.html", {"columns": columns}).strip()  # a plain str, which msgspec can encode
+    return render_line(
+        "board/picture/_harmed.html", {"columns": columns}
+    ).strip()  # a plain str, which msgspec can encode
 
 
 def _group_by_rank(rows: Sequence[Row]) -> dict[str, list[Row]]:

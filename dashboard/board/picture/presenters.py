@@ -87,7 +87,7 @@ def present_lists(seq: int, moment: ClusterMoment, when: str = "") -> BoardPictu
     picture.workloads = render_workloads(workloads, when)
     if confined:
         lists = tuple((zone, name_zone(zone), _freeze_index(index)) for zone, index in confined.items())
-        picture.confined = recall_line("board/_confined.html", zones=lists).strip()
+        picture.confined = recall_line("board/picture/_confined.html", zones=lists).strip()
     return picture
 
 
@@ -108,7 +108,7 @@ def plan_end(start: Start, nodes: Sequence[PictureNode]) -> Plan:
 @lru_cache(maxsize=16)  # most steps change no count
 def _render_harm(groups: bytes, moment: Moment) -> str:
     columns = arrange_groups(msgspec.json.decode(groups, type=list[WorkloadGroup]), moment)
-    return _render("board/_harmed.html", {"columns": columns})
+    return _render("board/picture/_harmed.html", {"columns": columns})
 
 
 def _freeze_index(index: WorkloadIndex) -> WorkloadIndex:
@@ -119,13 +119,13 @@ def render_workloads(index: WorkloadIndex, when: str = "") -> str:
     if not index.total:
         return ""
     totals = index._replace(entries=())
-    frame = recall_line("board/_workloads.html", index=totals, omitted=index.omitted, when=when)
+    frame = recall_line("board/picture/_workloads.html", index=totals, omitted=index.omitted, when=when)
     return frame.replace("<slot>", "".join(map(_render_entry, index.entries)))
 
 
 @lru_cache(maxsize=2048)  # some 20 lists; a step changes few entries
 def _render_entry(entry: object) -> str:
-    return render_line("board/_workload.html", {"entry": entry})
+    return render_line("board/picture/_workload.html", {"entry": entry})
 
 
 def _render(template: str, context: Mapping[str, object]) -> str:

@@ -152,7 +152,7 @@ def _present_reconcile(
         "seq": end_seq,
         "at_us": store.read_time(cluster.pk, end_seq) or cluster.start_us,
         "path": f"uniteddeployments/{format_name(key)}/?at={began_seq}",
-        "html": render_to_string("stage/_reconcile.html", context).strip(),
+        "html": render_to_string("board/stage/_reconcile.html", context).strip(),
         "nodes": [row["nodes"] or [] for row in shown],
     }
 

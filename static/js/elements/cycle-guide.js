@@ -1,5 +1,5 @@
 // @ts-check
-// Shows the captions of rows/_guide.html before and during a run's first cycle, if that scores nodes.
+// Shows the captions of cycles/rows/_guide.html before and during a run's first cycle, if that scores nodes.
 import { setProps } from '../dom.js';
 import { getShownCycle, hasFirstFrame, showsPicture } from '../shown-cycle.js';
 

@@ -1,5 +1,5 @@
 // @ts-check
-// The top bar's list of edits. See templates/edits/.
+// The top bar's list of edits. See templates/board/edits/.
 import { parseHtml } from '../picture/server-html.js';
 import { fill, isPlaying } from '../swap.js';
 
