@@ -361,4 +361,4 @@ class _StatusTab(Tab):
 
 def choose_tab(checkout: Path) -> type[Tab]:
     """Return the imitation of the pages of a checkout of 0.6.0 or later."""
-    return FrameTab if (checkout / "static/js/frame-socket.js").exists() else _StatusTab
+    return FrameTab if any((checkout / "static/js").rglob("frame-socket.js")) else _StatusTab

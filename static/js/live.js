@@ -1,7 +1,7 @@
 // @ts-check
 // Brings frames into the store: pushed ones, and those that it fetches for a move, a simulation or a lost socket.
 import { isSaved } from './address.js';
-import { FrameSocket } from './frame-socket.js';
+import { FrameSocket } from './board/frames/frame-socket.js';
 import { showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
 import { reduce } from './store.js';

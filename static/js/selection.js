@@ -1,7 +1,7 @@
 // @ts-check
 // The board's selection, `ui.selected`: a workload, pod, node, zone or pool. Any element with `data-select` sets it.
 import { getAddress, replaceAddress } from './address.js';
-import { markPreview, markSelection } from './picture/marks.js';
+import { markPreview, markSelection } from './board/picture/marks.js';
 import { focusItem, moveFocus } from './roving.js';
 
 const SELECTION = /^(workload|pod|node|zone|pool):./;

@@ -1,5 +1,5 @@
 // The only state of a page: a reducer and an EventTarget. Nothing else keeps what the server said.
-import { enterFrame } from './frame-state.js';
+import { enterFrame } from './board/frames/frame-state.js';
 import { progress } from './progress.js';
 
 export class Store extends EventTarget {

@@ -1,7 +1,7 @@
 // The waits before a page opens its websocket again.
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { FrameSocket } from '../../static/js/frame-socket.js';
+import { FrameSocket } from '../../static/js/board/frames/frame-socket.js';
 
 test('waits grow until a socket has lasted', (context) => {
   const handlers = {};

@@ -1,7 +1,7 @@
 // @ts-check
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
-import { canFollow, listMoves } from '../../static/js/stage/moves.js';
+import { canFollow, listMoves } from '../../static/js/board/stage/moves.js';
 
 /** @param {number} seq also the number of cycles so far */
 const buildState = (seq, cluster = {}, cycle = {}) => ({

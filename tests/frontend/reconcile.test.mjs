@@ -1,7 +1,7 @@
 // Where a reconcile's subsets stand.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { findSpans } from '../../static/js/stage/reconcile.js';
+import { findSpans } from '../../static/js/board/stage/reconcile.js';
 
 const rows = ['a', 'b', 'c'].map((name, at) => ({ name, top: 100 + 40 * at, height: 40 }));
 

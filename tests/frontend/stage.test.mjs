@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Places } from '../../static/js/stage/places.js';
-import { abridge } from '../../static/js/stage/views.js';
+import { Places } from '../../static/js/board/stage/places.js';
+import { abridge } from '../../static/js/board/stage/views.js';
 
 const listNodes = (names) => [...names].map((name) => ({ name, verdict: { state: 'passed' } }));
 

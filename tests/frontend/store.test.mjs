@@ -1,7 +1,7 @@
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { Store, initial, reduce } from '../../static/js/store.js';
-import { applyChanges } from '../../static/js/frame-changes.js';
+import { applyChanges } from '../../static/js/board/frames/frame-changes.js';
 import { board, openCycle } from './fixture.mjs';
 
 const start = (change = {}) => ({ ...initial(board()), ...change });

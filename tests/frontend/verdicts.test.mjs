@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { describeVerdicts, summarizePool } from '../../static/js/picture/verdicts.js';
+import { describeVerdicts, summarizePool } from '../../static/js/board/picture/verdicts.js';
 
 const cycle = {
   number: 7,

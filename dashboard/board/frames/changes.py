@@ -1,4 +1,4 @@
-"""Says how a frame differs from the one before it. `static/js/frame-changes.js` puts it together again."""
+"""Says how a frame differs from the one before it. `static/js/board/frames/frame-changes.js` puts it together again."""
 
 from collections.abc import Mapping
 from typing import Any

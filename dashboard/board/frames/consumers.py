@@ -1,4 +1,4 @@
-"""The WebSocket consumer that pushes frames to a page. `static/js/frame-socket.js` is its other end."""
+"""The WebSocket consumer that pushes frames to a page. `static/js/board/frames/frame-socket.js` is its other end."""
 
 from collections.abc import Mapping
 from time import monotonic

@@ -4,14 +4,14 @@ import { locateMoment } from '../past.js';
 import { setQuery } from '../query.js';
 import { startTransport } from '../transport.js';
 import '../elements/queue-column.js';
-import '../elements/board-picture.js';
+import '../board/picture/board-picture.js';
 import '../elements/node-rows.js';
 import '../elements/cycle-details.js';
 import '../elements/incoming-nodes.js';
 import '../elements/leaving-pods.js';
 import '../elements/weight-preview.js';
 import '../elements/cycle-guide.js';
-import '../dock/selection-dock.js';
+import '../board/dock/selection-dock.js';
 import { readSelection } from '../selection.js';
 
 const PANELS = 'node-rows, queue-column, board-picture, cycle-details, incoming-nodes, leaving-pods, weight-preview, cycle-guide, selection-dock, board-selection';

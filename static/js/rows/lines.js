@@ -3,9 +3,9 @@
 import { isSaved } from '../address.js';
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
-import { buildBarCell } from '../stage/bar-cell.js';
-import { buildNodeCell } from '../stage/node-cell.js';
-import { buildBudgetCells, buildCompactBudgetCell, listRefused } from '../stage/refusal.js';
+import { buildBarCell } from '../board/stage/bar-cell.js';
+import { buildNodeCell } from '../board/stage/node-cell.js';
+import { buildBudgetCells, buildCompactBudgetCell, listRefused } from '../board/stage/refusal.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText, offerNode } from './cells.js';
 import { getAfterFilter, getBeforeScores, getWidth, hasColumn, LAST, span } from './columns.js';

@@ -3,8 +3,8 @@
 import { look } from '../charts/plot.js';
 import { h, setProps } from '../dom.js';
 import { morph, morphInert } from '../morph.js';
-import { redraw } from '../picture/server-html.js';
-import { buildWorkloads, buildZones } from '../stage/lists.js';
+import { redraw } from '../board/picture/server-html.js';
+import { buildWorkloads, buildZones } from '../board/stage/lists.js';
 import { getLeft, getWidth, hasColumn, LAST, place, sum } from './columns.js';
 import { GridCursor } from './cursor.js';
 import { findDecision } from './decision.js';

@@ -1,0 +1,25 @@
+// @ts-check
+// What a dashboard page asks its frames to have. See dashboard/board/frames/forms.py.
+import { getAddress } from '../../address.js';
+
+const { dataset } = document.documentElement;
+
+/** @param {any} state */
+function namePage({ zones, diagram }) {
+  if (zones) return 'board';
+  if (diagram) return 'queue';
+  return dataset.timeline ? 'lanes' : 'quiet';
+}
+
+/** @param {any} state */
+export function describeView(state) {
+  const fields = [['page', namePage(state)], ['path', getAddress().pathname]];
+  if (state.byPhase) fields.push(['by', 'phase']);
+  if (state.hidesAnswers) fields.push(['hide', '1']);
+  if (state.endSeq && !dataset.timeline) fields.push(['ended', state.endSeq]);
+  const { selected = '', selectedSeq } = state.ui;
+  if (selected.startsWith('pod:')) fields.push(['pod', selected.slice('pod:'.length)], ['selected', selectedSeq]);
+  if (state.openLanes) fields.push(['lanes', '1']);
+  for (const lane of state.openLanes ?? []) fields.push(['open', lane]);
+  return fields;
+}
