@@ -34,3 +34,9 @@ def test_no_test_or_script_imports_a_test_module():
     imports = [f"{path}: {name}" for path in paths for name in list_imported_tests(path.read_text())]
     assert len(paths) > 100
     assert imports == [], "Move what is shared to builders.py, another support module or conftest.py."
+
+
+def test_each_package_of_the_dashboard_is_described_and_listed():
+    manual = (ROOT / "docs/develop/architecture.md").read_text()
+    assert [path for path in ROOT.glob("dashboard/**/__init__.py") if not path.read_text().startswith('"""')] == []
+    assert [path for path in ROOT.glob("dashboard/*/__init__.py") if f"`{path.parent.name}`" not in manual] == []

@@ -1,1 +1,1 @@
-"""The board: queues, the current cycle and the nodes, updated over a WebSocket."""
+"""The board: a cluster's queues, nodes and latest step, and the parts that other pages share with it."""

@@ -1,1 +1,1 @@
-"""The lanes: a whole run in one picture."""
+"""The timeline: the lives of a run's pods, in lanes."""

@@ -1,1 +1,1 @@
-"""A snapshot and its edits: their runs, their list, and Reset."""
+"""The edits menu, and the views that compare, undo and repeat edits."""

@@ -1,4 +1,4 @@
-"""Reads a view from the query that a page sends, over HTTP or its WebSocket. `static/js/board/frames/view.js` writes it."""
+"""Reads a view from the query that a page sends. `static/js/board/frames/view.js` writes it."""
 
 from typing import cast, get_args
 

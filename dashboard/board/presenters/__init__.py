@@ -1,1 +1,1 @@
-"""Presenters that build the JSON data of the board, the live view of a cluster's scheduler."""
+"""Reads the cluster's clock, counts and queues at one event, and whether a pod fits."""

@@ -1,4 +1,4 @@
-"""A cycle's result for every node, in a word or a number. static/js/board/picture/verdicts.js draws it on the picture."""
+"""A cycle's result for every node, in a word or a number. static/js/board/picture/verdicts.js draws it."""
 
 from collections import defaultdict
 from typing import TypedDict

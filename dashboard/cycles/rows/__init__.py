@@ -1,1 +1,1 @@
-"""The board's main picture: one row per node, from its pods to its score."""
+"""A cycle or a step as one row per node, for the board, a pod's page and lessons."""

@@ -1,6 +1,7 @@
 """Asks for a cluster's frame, as a page does.
 
-`name` is the cluster's name. The query is the page's view (`dashboard/board/frames/forms.py`), by default that of the board.
+`name` is the cluster's name.
+The query is the page's view (`dashboard/board/frames/forms.py`), by default that of the board.
 """
 
 import html
