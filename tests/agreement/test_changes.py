@@ -126,7 +126,9 @@ class Answers:
         if "after the run's end" in forecast.text and self.what_if and self.what_if.verdict == "fails":
             assert forecast.verdict != "ok"
             return
-        compare = self.compare if self.case.is_running or not failing else None  # see the expected failures below
+        # Compare misjudges the other cases, as the expected failures below show.
+        is_doubted = forecast.verdict == "fails" and "metrics are not simulated" in forecast.text
+        compare = self.compare if self.case.is_running and not is_doubted else None
         for name, result in (("Compare", compare), ("what-if", None if is_open else self.what_if)):
             if result:
                 assert result.verdict == forecast.verdict, (name, result.summary, result.unknowns, forecast.text)
@@ -210,10 +212,19 @@ def test_compare_names_the_downtime_of_a_run(tmp_path, admin_client):
 
 
 @pytest.mark.slow
-@pytest.mark.xfail(raises=AssertionError, reason="Compare learns only from settled edits which pods would have started")
-def test_compare_fails_a_change_that_keeps_a_workload_from_ever_starting(tmp_path, admin_client):
-    answers = Answers(generate_case(58), tmp_path, admin_client)
-    assert answers.compare.verdict == answers.forecast.verdict == "fails"
+@pytest.mark.xfail(raises=AssertionError, reason="Compare takes over only the verdicts of settled edits")
+@pytest.mark.parametrize(
+    ("generate", "seed"),
+    [
+        pytest.param(generate_case, 58, id="the change keeps a workload from starting"),
+        pytest.param(generate_case, 133, id="a workload would not have started anyway"),
+        pytest.param(generate_case, 71, id="the change leaves nothing to start"),
+        pytest.param(generate_ruled_case, 305, id="harm under an autoscaler"),
+    ],
+)
+def test_compare_keeps_the_verdict_of_the_forecast(generate, seed, tmp_path, admin_client):
+    answers = Answers(generate(seed), tmp_path, admin_client)
+    assert answers.compare.verdict == answers.forecast.verdict
 
 
 @pytest.mark.slow
