@@ -111,7 +111,11 @@ def test_single_letters_can_be_switched_off(visit, cluster):
 def test_the_palette_leads_to_a_node(visit, cluster):
     page = opened(visit())
     page.keyboard.press("Control+k")
-    page.get_by_role("combobox", name="Search or command").fill("no/node-3")
+    field = page.get_by_role("combobox", name="Search or command")
+    for text, option in (("#1", "Cycle 1"), ("cordon de-2", "cordon node-2")):  # only the frame has these
+        field.fill(text)
+        expect(page.get_by_role("option", name=option).first).to_be_visible()
+    field.fill("no/node-3")
     hit = page.get_by_role("group", name="Nodes").get_by_role("option")
     expect(hit).to_have_attribute("aria-selected", "true")
     page.keyboard.press("Enter")
