@@ -167,3 +167,9 @@ def test_a_stuck_rollout_says_why_and_lists_its_old_and_new_pods(admin_client):
 def test_a_united_deployment_lists_its_pods_by_subset(admin_client):
     create_settled(a_united_deployment(3, ({"name": "reserved", "replicas": 2}, "spot")))
     assert re.search("reserved · 2 .* spot · 1", ShownDock(admin_client, "workload:UnitedDeployment/default/ud").text)
+
+
+def test_a_node_that_is_exactly_full_is_not_overcommitted(admin_client):
+    create_settled(a_pod("whole", "4", "16Gi", nodeName="node-0"))
+    text = ShownDock(admin_client, "node:node-0").text
+    assert "node-0 has 1 pod, and 0 cpu free. 0 memory free" in text

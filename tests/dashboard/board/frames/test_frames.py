@@ -115,3 +115,11 @@ def test_the_dock_is_of_its_frame_although_the_log_has_grown(admin_client, clust
 def test_an_invalid_view_is_refused(admin_client, cluster):
     for query in ("page=x", "at=0", "at=999", "at=-1", "at=2&upto=x", "after=x", "selected=x", "to=x", "path=//["):
         assert admin_client.get(f"/c/demo/frame.json?{query}").status_code == 404, query
+
+
+def test_a_past_timeline_ends_at_the_shown_step_while_answers_are_hidden(admin_client, cluster):
+    services.cycle_step(cluster.pk)
+    seq = fetch(admin_client)["cluster"]["seq"]
+    step_to_end(cluster)
+    assert fetch(admin_client, at=seq)["timeline"]["end_seq"] is None
+    assert fetch(admin_client, at=seq, hide=1)["timeline"]["end_seq"] == seq

@@ -4,7 +4,9 @@ import pytest
 
 from scheduler import services
 from scheduler.services.imports import DEMOS
+from tests.dashboard.board.dock.builders import an_object
 from tests.dashboard.board.frames.fetching import fetch
+from tests.dashboard.board.picture.drawing import build_workload
 from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
@@ -149,3 +151,51 @@ def test_a_run_without_a_cycle_rests_on_its_result_beside_the_workloads_rules(ad
     stage = fetch(admin_client)["stage"]
     assert [(row["ready_without"], row["moves"]) for row in stage["result"]] == [("2/2", [["node-0", -2]])]
     assert stage["workloads"][0]["rules"] == "Deployment · requires hostname=node-0"
+
+
+def test_a_bar_has_its_largest_pods_first_and_new_ones_last(admin_client):
+    pods = [a_pod(name, cpu, nodeName="node-0") for name, cpu in (("a", "100m"), ("b", "1"), ("c", "500m"))]
+    cluster = a_cluster(1, 0, 0, "demo", more=pods)
+    services.object_create(cluster.pk, a_pod("new", "2"))
+    play(cluster)
+    [row] = fetch(admin_client)["stage"]["nodes"]
+    assert [pod["key"].removeprefix("default/") for pod in row["bar"]["pods"]] == ["b", "c", "a", "new"]
+
+
+@pytest.mark.parametrize(("needed", "reason"), [(2, "it would leave 1 Ready"), (3, "too few are Ready")])
+def test_a_blocked_drain_says_why_the_budget_keeps_its_pod(admin_client, needed, reason):
+    budget = an_object("policy/v1", "PodDisruptionBudget", minAvailable=needed, selector={})
+    cluster = a_cluster(2, 0, 0, "demo", more=[a_deployment(2), budget])
+    play(cluster)
+    services.nodes_drain(cluster.pk, ["node-1"], ignore_budgets=False)
+    play(cluster)
+    refusal = fetch(admin_client)["stage"]["refusal"]
+    assert [(pod["node"], pod["refusal"]) for pod in refusal["pods"]] == [("node-1", reason), ("node-0", "")]
+
+
+def test_a_run_rests_on_the_first_of_several_preemptions(admin_client):
+    cluster = a_cluster(2, 0, 2, "demo")
+    services.objects_apply(cluster.pk, [a_pod("first", cpu="4", priority=9), a_pod("second", cpu="4", priority=8)])
+    play(cluster)
+    frame = fetch(admin_client)
+    placed = {pod["key"] for row in frame["stage"]["nodes"] for pod in row["bar"]["pods"]}
+    assert placed == {"default/first", "default/second"}
+    assert describe(frame) == ("first", "unschedulable", True)
+
+
+@pytest.mark.parametrize(("pace", "is_kept"), [(1, False), (4, False), (16, True), (0, True)])
+def test_only_a_run_too_fast_to_read_keeps_its_cycle_after_a_step_of_the_clock(admin_client, pace, is_kept):
+    cluster = a_cluster(1, 2, 0, "demo")
+    services.cycle_step(cluster.pk)
+    services.clock_advance(cluster.pk, cluster.start_us + 1_000_000)
+    services.run_start(cluster.pk, steps_per_second=pace)
+    assert describe(fetch(admin_client)) == (("web-0", "bound", True) if is_kept else None)
+
+
+def test_a_forecast_lists_a_workload_whose_pods_are_refused_before_one_whose_pods_wait(admin_client):
+    quota = an_object("v1", "ResourceQuota", hard={"requests.cpu": "5"})
+    cluster = a_cluster(1, 0, 0, "demo", more=[quota, build_workload("refused", 1, "3")])
+    play(cluster)
+    services.objects_apply(cluster.pk, [build_workload("pending", 1, "2"), build_workload("refused", 2, "3")])
+    rows = fetch(admin_client, "late-frame")["stage"]["forecast"]["differences"]
+    assert [(row["key"].split("/")[2], row["pending"]) for row in rows] == [("refused", 0), ("pending", 1)]
