@@ -22,16 +22,21 @@ BUILT_ADDRESSES = {
     "cycle-csv": ("templates/board/_details.html", 'data-format="csv"'),
     "cycle-json": ("templates/board/_details.html", 'data-format="json"'),
     "cycle-nodes": ("static/js/elements/refused-nodes.js", "`nodes.json?"),
+    "explain": ("static/js/elements/node-rows.js", "}explain.json?"),
+    "find": ("static/js/palette.js", "${path}find.json?"),
+    "healthz": ("docs/operate/deploy.md", "`/healthz`"),
+    "lane": ("static/js/elements/lane-table.js", "lanes/${this.lane}.json?"),
     "lesson-explain": ("static/js/elements/node-rows.js", "}explain.json?"),
     "lesson-find": ("static/js/palette.js", "ask(`${ROOT}learn/`)"),
     "lesson-rows": ("static/js/elements/node-rows.js", "${this.base}node-rows.json?"),
     "login-link": ("scheduler/management/welcome.py", "login/link/"),
+    "metrics": ("docs/operate/deploy.md", "GET /metrics"),
     "node-rows": ("static/js/elements/node-rows.js", "${this.base}node-rows.json?"),
+    "patterns": ("CONTRIBUTING.md", "`/patterns/`"),
     "pod-explain": ("static/js/elements/refused-nodes.js", "`explain.json?"),
     "pod-rejected": ("static/js/elements/refused-nodes.js", "`nodes.json?"),
     "pod-rows": ("static/js/elements/pod-attempt.js", "${base}node-rows.json?"),
 }
-COMMON_WORDS = {"status", "edits"}  # names of routes that are also other strings
 
 
 def read_live_files(*patterns):
@@ -46,13 +51,12 @@ def read_linking_text():
 
 @cache
 def list_reversed_names():
-    """Return the names in `url` tags, and the strings of the Python source that are not keys of a dictionary."""
+    """Return the names in `url` tags, and in calls of `reverse`, `redirect` and the navigation's `Page`."""
     names = set(re.findall(r"""{% url ['"]([\w-]+)""", read_linking_text()))
     for source in read_live_files("dashboard/**/*.py", "scheduler/admin/**/*.py"):
-        nodes = list(ast.walk(ast.parse(source)))
-        keys = {key for node in nodes if isinstance(node, ast.Dict) for key in node.keys}
-        keys |= {node.slice for node in nodes if isinstance(node, ast.Subscript)}
-        names |= {node.value for node in nodes if isinstance(node, ast.Constant) and node not in keys} - COMMON_WORDS
+        for call in (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Call)):
+            if getattr(call.func, "id", "") in ("reverse", "redirect", "Page") and call.args:
+                names |= {node.value for node in ast.walk(call.args[0]) if isinstance(node, ast.Constant)}
     return names
 
 
