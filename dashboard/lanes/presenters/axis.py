@@ -98,9 +98,12 @@ class Axis:
         keys, seqs = self._list_moments(lives)
         return np.append(seqs, lives.seq + 1)[keys.searchsorted(self._keys[self._stops], "right")] - 1
 
-    def list_stops(self, lives: Lives) -> list[Stop]:
+    def list_stops(self, lives: Lives, until_seq: int | None = None) -> list[Stop]:
+        """Return the stops. None leads beyond `until_seq`, however far the lives have been folded."""
         keys, seqs = self._list_moments(lives)
         firsts = np.append(seqs, lives.seq)[keys.searchsorted(self._keys[self._stops])]
+        if until_seq is not None:
+            firsts = np.minimum(firsts, until_seq)
         xs = self._xs[self._stops].round(4)
         return list(map(Stop, xs.tolist(), firsts.tolist(), map(self.format_time, self.stop_us.tolist())))
 

@@ -126,7 +126,7 @@ def present_pod_lane(lives: Lives, key: str, seq: int, edit_seqs: Sequence[int] 
     edits = [edit for edit in edits if edit.at_us in times_us]
     axis = Axis(sorted({*times_us, lives.clock.get(seq)}), lives.start_us, edits[-_MAX_MARKS:])
     lane = Painter(lives, axis, seq).draw_pod(*namesakes, until_seq=seq)
-    return Picture([lane], axis.list_stops(lives), axis.list_ticks(), [], axis.place(lives.clock.get(seq), seq))
+    return Picture([lane], axis.list_stops(lives, seq), axis.list_ticks(), [], axis.place(lives.clock.get(seq), seq))
 
 
 def frame_lanes(lanes: list[Lane], lives: Lives, axis: Axis, seq: int, edits: Sequence[Mark] = ()) -> Picture:
