@@ -54,7 +54,9 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
     desired = sum(summary.needed for summary in summaries)
     pending = sum(len(list_waiting(summary)) for summary in summaries)
     is_refused = any(find_failing(run.after, summary.key) for summary in summaries)
-    gone = len(keys) - len(summaries)
+    absent = [key for key in keys if key not in after]
+    omitted = [key for key in absent if key[0] != "Pod" and baseline.state.cluster.get(*key) is None]
+    gone = len(absent) - len(omitted)
     works = scheduled >= desired and not (pending or is_refused or gone)
     if not works and any(edit.key in run.after.ignored_workloads for edit in remedy.edits):
         return remedy  # its controller was not simulated
@@ -75,7 +77,8 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
         return replace(remedy, result=f"{result}, but {names}.", risk=risk)
     caveats = report_autoscalers(baseline, run).caveats if whole.launches else []
     caveats += judge_later_effects(run.before, run.after)
-    doubts = [own.cause for own in whole.workloads if own.status == "unknown"]
+    doubts = [f"The input lacks {list_some(map(format_title, omitted))}."] if omitted else []
+    doubts += [own.cause for own in whole.workloads if own.status == "unknown"]
     if doubts := doubts + list_texts(caveats, Level.UNKNOWN):
         return replace(remedy, result=f"{result}, but that is unsure. {doubts[0]}")
     return replace(remedy, result=f"{result}.", works=True)
