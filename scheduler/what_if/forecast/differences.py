@@ -216,8 +216,9 @@ def _compare_counts(old: _Side, new: _Side, follows_nodes: bool) -> Iterator[tup
     yield Fate.UNPLACED, min(-placed, unplaced)
     yield Fate.PLACED, min(placed, -unplaced)
     yield Fate.NOT_PREEMPTED, -ends["preempted"]
-    yield Fate.NOT_EVICTED, -ends["evicted"]
-    yield Fate.REPLACED, ends[""] if 0 < ends[""] <= placed and new.end.pods else 0
+    deleted_first = max(min(-ends["evicted"], ends[""]), 0)  # not spared, but deleted before their eviction
+    yield Fate.NOT_EVICTED, -ends["evicted"] - deleted_first
+    yield Fate.REPLACED, ends[""] if 0 < ends[""] <= placed + deleted_first and new.end.pods else 0
     yield Fate.DELETED, ends[""] - max(placed, 0)
     yield Fate.NOT_DELETED, -ends[""] if new.end.pods else 0
     yield Fate.PLACED, placed

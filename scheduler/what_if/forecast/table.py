@@ -126,7 +126,7 @@ def select_effects(pair: RunPair) -> list[Effect]:
 def _build_forecast_table(pair: RunPair) -> Table:
     builder = TableBuilder(pair.without, pair.edited)
     for row in builder.rows.values() if not pair.has_keyed_draws else ():
-        if not sum(pods for _, pods in row.moves):
+        if row.moves and not sum(pods for _, pods in row.moves):
             row.reason = "This may be chance: each edit redraws the ties."
     builder.add_effects(select_effects(pair), pair.differences, pair.assessment.edited)
     for owner in find_redrawn_owners(pair) & builder.rows.keys():
