@@ -252,7 +252,7 @@ def _edit_selection(request: HttpRequest, cluster_id: int, order: CommandRequest
         elif order.command == "lose":
             change = build_loss(state, selection)
         elif order.command == "delete-pod":
-            change = build_pod_deletion(selection.key)
+            change = build_pod_deletion(selection.key, state)
         elif order.command == "scale":
             change = build_scaling(selection.key, order.replicas)
         else:

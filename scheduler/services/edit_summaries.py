@@ -38,6 +38,7 @@ _PAST = {
     "Apply": "Applied",
     "Cancel": "Cancelled",
     "Drain": "Started a drain of",
+    "Force-delete": "Force-deleted",
     "Give": "Gave",
     "Keep": "Kept",
     "Label": "Labelled",

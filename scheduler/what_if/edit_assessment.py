@@ -30,6 +30,7 @@ from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
 from scheduler.engine.state.evictions import PodEviction, list_empty_dirs, plan_drain
+from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.nodes import list_drained_pods, list_stuck_pods
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_staying, is_updating_request
@@ -227,7 +228,7 @@ class EditAssessment(Assessment):
             node = state.cluster.get("Node", "", name)
             if not isinstance(node, Node) or not node.spec.unschedulable:  # a later step has ended the drain
                 continue
-            if self._has_forced_deletions(name):
+            if is_unreachable(node) and not is_out_of_service(node) and self._has_forced_deletions(name):
                 text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
                 yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
             if not self.run.is_exhausted:
@@ -236,9 +237,10 @@ class EditAssessment(Assessment):
 
     def _has_forced_deletions(self, node: str) -> bool:
         """Return whether a drain with a grace period of 0 has removed pods that a real one would wait for."""
-        before, state = self.run.before, self.run.after
-        evicted = (before.pod(key) for key, end in self.run.deleted.items() if end.by == node)
-        return any(pod and is_cut_off(state, pod) and never_stops(state, pod) for pod in evicted)
+        before = self.run.before
+        ends = (change for change in self.writes if isinstance(change, ObjectDeleted) and change.by == node)
+        evicted = (before.pod(f"{end.namespace}/{end.name}") for end in ends if end.cause == "evicted")
+        return any(pod and is_cut_off(before, pod) and never_stops(before, pod) for pod in evicted)
 
     def _judge_remaining(self, node: Node) -> Iterator[Caveat]:
         """Yield a blocker for each pod that a drain has left on the node, or one for a node that it never began."""

@@ -10,6 +10,8 @@ from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_evictions, plan_removal
+from scheduler.engine.state.nodes import list_drained_pods
+from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
 from scheduler.what_if import drain
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -142,8 +144,16 @@ def _play_deletion(assessment: Assessment, names: list[str]) -> TaskResult:
     mark_broken_budgets(assessment, result, deleted_pods)
     result.nodes_affected = result.nodes_removed = names
     is_ok = result.verdict == "ok"
-    result.summary = _summarize_deletion(result) if is_ok else summarize_failure(result, f"Deleting {nodes}")
+    summary = _summarize_deletion(result) if is_ok else summarize_failure(result, f"Deleting {nodes}")
+    warning = _describe_forced_deletions(assessment.run.before, names)
+    result.summary = warning if warning and is_ok and not result.moves else join_sentences(summary, warning)
     return outcome
+
+
+def _describe_forced_deletions(state: Simulation, names: list[str]) -> str:
+    """Return a warning if the nodes are not ready and have pods. Those that are Terminating count as no move."""
+    pods = sum(needs_forced_deletion(state, pod) for name in names for pod in list_drained_pods(state, name))
+    return f"This is a forced deletion of {count(pods, 'pod')}. {FORCED_DELETION_RISK}" if pods else ""
 
 
 def _summarize_deletion(result: Result) -> str:

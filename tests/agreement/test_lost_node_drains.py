@@ -9,10 +9,12 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.search import Search
 from scheduler.models import KubeObject, Node, Pod
+from scheduler.selectors.problems import get_audit
+from scheduler.services.forecasts import play_edits
 from scheduler.services.undo import undo
 from tests.agreement.drain_cases import CASES, DB, STUCK_DB, WAITING, build_node
 from tests.dashboard.board.edits.forecasting import finish_run
-from tests.dashboard.board.frames.fetching import fetch_status, fetch_status_text
+from tests.dashboard.board.frames.fetching import fetch_late_frame, fetch_status, fetch_status_text
 from tests.dashboard.board.status.status_line import read_note, read_sentence
 from tests.dashboard.kube.client import PODS, KubeClient
 from tests.dashboard.what_if.pages import PAGE, answer
@@ -95,7 +97,7 @@ def test_a_drain_waits_until_the_node_is_back(admin_client, grace_periods):
     text = fetch_status_text(admin_client, "shop")
     assert "Drain blocked" in text
     assert "db-0 stays Terminating, because a is unreachable" in text
-    assert "Evict anyway" not in text
+    assert "anyway" not in text
     finish_run(cluster)
     assert list_staying(cluster) == {"db-0"}
     ready = {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}
@@ -164,7 +166,9 @@ def test_a_forced_deletion_is_called_one(admin_client, case, is_forced):
     pages = [run_action(admin_client, Pod, action, rows) for action in ("delete_selected", "requeue")]
     for page in (*pages, admin_client.get(f"/admin/scheduler/pod/{rows.get().pk}/delete/")):
         assert {"forced deletion" in page.text, "two running copies" in page.text} == {is_forced}
+    assert ("two running copies" in admin_client.get("/c/shop/nodes/a/delete/").text) == is_forced
     send(admin_client, "delete-pod", "pod:default/db-0")
+    assert ("Force-deleted default/db-0" in fetch_status_text(admin_client, "shop")) == is_forced
     run_action(admin_client, Pod, "delete_selected", Pod.objects.filter(name="bare"), post="yes")
     assert list_staying(cluster) == {"web-0", "instant"}
 
@@ -184,3 +188,36 @@ def test_no_fix_counts_on_a_pod_leaving_a_lost_node(db, first, is_offered):
     search = Search(load_simulation([first, *db, waiting], None), "default/x")
     edited = {edit.key for tried in search.tried() if tried.result.fits for edit in tried.fix.edits}
     assert (("Pod", "default", "db-0") in edited) == is_offered
+
+
+@pytest.mark.parametrize("commands", [("lose", "drain"), ("drain", "lose")])
+def test_a_loss_and_a_drain_together_force_nothing(admin_client, commands):
+    cluster = create_shop(CASES["healthy"][0])
+    for command in commands:
+        send(admin_client, command, "node:a")
+    cluster.refresh_from_db()
+    blockers = play_edits(cluster, list(cluster.edits.all())).result.blockers
+    assert {blocker.name for blocker in blockers} == (WAITING if commands[0] == "lose" else set())
+
+
+def test_a_restart_is_not_said_to_spare_the_pods_of_a_lost_node(admin_client):
+    create_shop(CASES["healthy"][0])
+    send(admin_client, "lose", "node:a")
+    send(admin_client, "restart-pods", "workload:Deployment/default/web")
+    assert "would be replaced" in read_sentence(fetch_status(admin_client, "shop"))
+
+
+@pytest.mark.slow
+def test_a_stuck_pod_whose_owner_was_not_dumped_is_told_truthfully(admin_client):
+    unready = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
+    *web, replica = running(workload("Deployment", "web", 1), "a")
+    cluster = create_shop([build_node(), node("b"), STUCK_DB[1], *web, merge_patch(replica, unready)])
+    page = admin_client.get("/c/shop/pods/default/db-0/").text
+    assert "stays Terminating, because" in page
+    assert "until you delete it" not in page
+    fixes = admin_client.get(f"/c/shop/problems/{get_audit(cluster).findings[0].id}/fix/").text
+    assert "The input lacks StatefulSet default/db" in fixes
+    assert "No help" not in fixes
+    send(admin_client, "delete-pod", "pod:default/db-0")
+    [row] = fetch_late_frame(admin_client, "shop")["stage"]["forecast"]["differences"]
+    assert "chance" not in row["reason"]

@@ -19,6 +19,7 @@ from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.stopping import needs_forced_deletion
 from scheduler.services.objects import admit_manifest, change_manifests, delete_objects
 from scheduler.services.purposes import Purpose
 from scheduler.services.tries import TriedChange
@@ -38,10 +39,13 @@ def build_restart(key: ObjectKey) -> TriedChange:
     return TriedChange(partial(_restart_pods, key), Purpose(f"Restart {format_name(key)}"))
 
 
-def build_pod_deletion(key: ObjectKey) -> TriedChange:
+def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> TriedChange:
+    """Return the pod's deletion, which is titled as forced if its node is not ready in the `shown` state."""
     if key[0] != "Pod":
         raise Invalid("must be a pod", "selected")
-    return TriedChange(lambda state, _: delete_objects(state, [key], 0, requeues=False), Purpose())
+    is_forced = shown is not None and (pod := shown.pod(format_name(key))) and needs_forced_deletion(shown, pod)
+    purpose = Purpose(f"Force-delete {format_name(key)}") if is_forced else Purpose()
+    return TriedChange(lambda state, _: delete_objects(state, [key], 0, requeues=False), purpose)
 
 
 def build_one_more(state: Simulation, key: ObjectKey, *, may_add_pods: bool) -> tuple[TriedChange, ObjectKey | None]:

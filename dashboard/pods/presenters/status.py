@@ -21,7 +21,7 @@ from scheduler.engine.queue.entry import GATED, IN_FLIGHT, UNSCHEDULABLE, Queued
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
 from scheduler.engine.state.objects import has_matching_profile
-from scheduler.engine.state.stopping import is_cut_off
+from scheduler.engine.state.stopping import describe_node_failure, is_cut_off, never_stops
 from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.selectors.cycles import CycleRecord
 
@@ -98,6 +98,9 @@ def _describe_terminating(simulation: Simulation, name: str, pod: Pod) -> PodSta
         why = describe_deletion(pod.annotations[DELETION_CAUSE], pod.annotations.get(DELETED_BY, ""))
         end = "that unreachable node is back or deleted" if is_cut_off(simulation, pod) else "its grace period ends"
         return PodStatus(f"{name} is Terminating: {why}. It holds its room on **`{node}`** until {end}.", "out", [])
+    if never_stops(simulation, pod):
+        failure = describe_node_failure(simulation, pod)
+        return PodStatus(f"{name} stays Terminating, because **`{node}`** is {failure}.", "out", [])
     return PodStatus(f"{name} is Terminating. Its requests count against **`{node}`** until it is deleted.", "out", [])
 
 

@@ -11,7 +11,9 @@ from scheduler.engine.state.state import SimulationState
 
 STUCK_US = 600 * SECOND_US
 """How long after its grace period a pod counts as stuck. A working kubelet needs seconds."""
-FORCED_DELETION_RISK = "If the pod still runs there, a replacement means two running copies, which can corrupt data."
+FORCED_DELETION_RISK = (
+    "If a pod still runs on the node, its replacement means two running copies, which can corrupt data."
+)
 
 
 def get_pod_node(state: SimulationState, pod: Pod) -> Node | None:
