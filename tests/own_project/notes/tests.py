@@ -15,8 +15,8 @@ class NoteTests(TestCase):
 
     def test_the_cluster_is_read_without_a_login(self):
         self.assertContains(self.client.get("/notes/shop/"), "1 notes")
-        self.assertContains(self.client.get("/c/shop/frame.json"), "shop")
+        self.assertContains(self.client.get("/c/shop/position.json"), "has_moved")
 
     @override_settings(PODIUM_ANONYMOUS_READ="owner")
     def test_a_test_can_ask_for_the_strict_rule(self):
-        self.assertContains(self.client.get("/c/shop/frame.json"), "Log in", status_code=403)
+        self.assertContains(self.client.get("/c/shop/position.json"), "Log in", status_code=403)
