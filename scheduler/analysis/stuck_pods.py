@@ -32,6 +32,6 @@ def list_stuck_deletions(before: SimulationState, after: SimulationState) -> lis
 def explain_stuck_pods(state: SimulationState, pods: Sequence[Pod]) -> str:
     """Return a clause with markup, such as "`db-0` stays Terminating, because `a` is unreachable"."""
     nodes = sorted({pod.node_name for pod in pods})
-    subject = f"{count(len(pods), 'pod')} stay" if pods[1:] else f"{list_names([pods[0].name])} stays"
-    place = f"{count(len(nodes), 'node')} are" if nodes[1:] else f"{list_names(nodes)} is"
+    subject = count(len(pods), "pod stays", "pods stay") if pods[1:] else f"{list_names([pods[0].name])} stays"
+    place = count(len(nodes), "node is", "nodes are") if nodes[1:] else f"{list_names(nodes)} is"
     return f"{subject} Terminating, because {place} {describe_node_failure(state, *pods)}"
