@@ -116,7 +116,7 @@ class Staging:
 
     def _row(self, cluster_id: int, record: _Record) -> Columns:
         row: Columns = {**(record.row or {}), "cluster_id": cluster_id, "manifest": record.text}
-        if "owner_kind" in row and row["owner_kind"] not in KINDS:
+        if row.get("owner_kind") and row["owner_kind"] not in KINDS:
             row["owner_kind"] = find_owner_kind(
                 self.simulation, (row.get("kind", "Pod"), row["namespace"], row["name"])
             )

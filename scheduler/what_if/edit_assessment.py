@@ -253,13 +253,13 @@ class EditAssessment(Assessment):
             yield Caveat.blocker("eviction", ("Node", "", name), _explain_refusal(state, node, pods), node=name)
             return
         for eviction in evictions:
-            key, why = get_key("Pod", eviction.pod), _explain_remaining(state, eviction)
+            key = get_key("Pod", eviction.pod)
             if eviction.pod.key in stuck:
                 self.stuck_pods.append(eviction.pod)
                 why = self.staying[key] = f"its node is {describe_node_failure(state, eviction.pod)}"
                 yield Caveat.blocker("stuck-deletion", key, f"{key[2]} stays Terminating, because {why}.", node=name)
                 continue
-            self.staying[key] = why
+            why = self.staying[key] = _explain_remaining(state, eviction)
             may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)
             if eviction.fate == "blocked" and may_be_deleted and name in self._drained:
                 self.blocked_nodes.add(name)

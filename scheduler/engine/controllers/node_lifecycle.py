@@ -29,7 +29,7 @@ from scheduler.engine.state.nodes import retry_drains
 from scheduler.engine.state.operator_pods import switch_primaries
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.stopping import get_grace_seconds
+from scheduler.engine.state.stopping import get_grace_seconds, get_pod_node
 from scheduler.engine.values.taints import NO_EXECUTE
 
 TAINT_EVICTION = "TaintManagerEviction"
@@ -74,15 +74,15 @@ def react_to_node(state: SimulationState, old: Node, name: str) -> None:
 
 def check_placed_pod(state: SimulationState, pod: Pod) -> None:
     """Evict a pod that has just got its node or other tolerations, or plan that, if a NoExecute taint calls for it."""
-    node = state.cluster.get("Node", "", pod.node_name)
-    if isinstance(node, Node) and node.spec.taints and state.settings.has_node_lifecycle:
+    node = get_pod_node(state, pod)
+    if node is not None and node.spec.taints and state.settings.has_node_lifecycle:
         _check_tolerations(state, node, [pod], is_arrival=True)
 
 
 def hold_for_node(state: SimulationState, pod: Pod) -> None:
     """Keep a pod that has just got its node unready until that node is ready."""
-    node = state.cluster.get("Node", "", pod.node_name)
-    if isinstance(node, Node) and is_down(node) and get_pod_readiness(pod) is not False:
+    node = get_pod_node(state, pod)
+    if node is not None and is_down(node) and get_pod_readiness(pod) is not False:
         unready = PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=to_rfc3339(state.now_us))
         objects.patch(state, "Pod", pod, build_condition_patch(pod, unready))
 
