@@ -67,7 +67,7 @@ def _select_drained_nodes(cluster: Cluster, seq: int, pods: list[Pod]) -> set[st
         return set()
     edits = Edit.objects.filter(cluster=cluster.pk, first_seq__range=(edit_seq, seq)).defer("commands", "forecast")
     keys = {key for edit in edits if is_in_lineage(ranges, edit.first_seq) for key in _list_drained_keys(edit)}
-    return {pod.node_name for pod in pods if f"Node/{pod.node_name}" in keys or f"Pod/{pod.key}" in keys}
+    return {pod.node_name for pod in pods if f"Node//{pod.node_name}" in keys or f"Pod/{pod.key}" in keys}
 
 
 def _list_drained_keys(edit: Edit) -> list[str]:

@@ -10,6 +10,7 @@ from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.search import Search
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.selectors.problems import get_audit
+from scheduler.selectors.refusals import describe_refusal
 from scheduler.services.forecasts import play_edits
 from scheduler.services.undo import undo
 from tests.agreement.drain_cases import CASES, DB, STUCK_DB, WAITING, build_node
@@ -221,3 +222,12 @@ def test_a_stuck_pod_whose_owner_was_not_dumped_is_told_truthfully(admin_client)
     send(admin_client, "delete-pod", "pod:default/db-0")
     [row] = fetch_late_frame(admin_client, "shop")["stage"]["forecast"]["differences"]
     assert "chance" not in row["reason"]
+
+
+def test_a_drain_that_changes_no_pod_is_blocked_too(admin_client):
+    settings = Settings(controllers=True)  # or the drain would annotate the pod
+    cluster = services.cluster_create("shop", [build_node("False"), node("b"), *STUCK_DB], settings=settings)
+    send(admin_client, "drain", "node:a")
+    cluster.refresh_from_db()
+    sentence = "The drain is **blocked**: `db-0` stays Terminating, because `a` is not ready."
+    assert describe_refusal(cluster, cluster.seq) == sentence
