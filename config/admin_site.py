@@ -62,7 +62,7 @@ class PodiumAdminSite(AdminSite):
         apps = super().get_app_list(request, app_label)
         for app in apps:
             for model in app["models"]:
-                model["name"] = getattr(self._registry[model["model"]], "plural", "") or model["name"]
+                model["name"] = getattr(self.get_model_admin(model["model"]), "plural", "") or model["name"]
         groups = apps if app_label else list(_groups(apps))
         for group in groups:
             group["models"] = [entry for model in group["models"] for entry in list_entries(request, model)]

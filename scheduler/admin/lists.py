@@ -10,6 +10,7 @@ from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
+from config.django_versions import build_location_options
 from scheduler.admin.filters import CLUSTER, VisibleClusters
 from scheduler.admin.message_wording import reword_message
 from scheduler.admin.moments import get_shown_moment
@@ -28,6 +29,7 @@ else:
 
 NO_SUCH_ROW = "Invalid selection. Select the rows again."
 _UNMASKED_COLUMNS = ("manifest", "payload", "blob", "arguments", "result")
+_NO_ACTION = (("", "Choose one"),)
 _DIGITS = 18  # the longest integer that every database accepts
 
 
@@ -85,8 +87,11 @@ class ListAdmin(ModelAdmin):
     def message_user(self, request: HttpRequest, message: Any, *args: Any, **kwargs: Any) -> None:
         super().message_user(request, reword_message(message, self.noun), *args, **kwargs)
 
-    def get_action_choices(self, request: HttpRequest, default_choices: Any = (("", "Choose one"),)) -> Any:
-        return super().get_action_choices(request, list(default_choices))
+    def get_action_choices(
+        self, request: HttpRequest, default_choices: Any = _NO_ACTION, action_location: Any = None
+    ) -> Any:
+        choices = list(_NO_ACTION if default_choices is None else default_choices)
+        return super().get_action_choices(request, choices, **build_location_options(action_location))
 
     def get_preserved_filters(self, request: HttpRequest) -> str:
         """Return the query string that links carry along: the list's filters and the page to return to.

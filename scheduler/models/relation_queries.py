@@ -1,4 +1,4 @@
-"""Corrects the queries in which Django 5.2 assumes that a relation has one column, and a manager on its other side."""
+"""Corrects the queries in which Django assumes that a relation has one column, and a manager on its other side."""
 
 # django-stubs does not declare the methods for select masks.
 # mypy: disable-error-code="misc"

@@ -39,7 +39,7 @@ def list_row_errors(row: ObjectModel, scope: CleaningScope) -> dict[str, list[st
     try:
         with reveal_values():
             if is_new:
-                _try_creation(row, awaited, checks_uniqueness=scope.checks_uniqueness and not awaited)
+                _try_creation(row, awaited, scope)
             else:
                 _try_update(row)
     except InvalidObject as error:
@@ -66,7 +66,7 @@ def _list_awaited_fields(row: ObjectModel, excluded: Collection[str]) -> set[str
     return {field.name for field in fields if not field.value_from_object(row)}
 
 
-def _try_creation(row: ObjectModel, awaited: set[str], *, checks_uniqueness: bool) -> None:
+def _try_creation(row: ObjectModel, awaited: set[str], scope: CleaningScope) -> None:
     values = clean_new_values(row, row._read_new_values())
     if "name" in awaited:
         values["name"] = "unnamed"
@@ -80,8 +80,10 @@ def _try_creation(row: ObjectModel, awaited: set[str], *, checks_uniqueness: boo
         exists = state.cluster.get(*key) is not None
     if not exists:
         _try_manifest(row.cluster_id, manifest, values)
-    elif checks_uniqueness:
+    elif scope.checks_uniqueness and not awaited:
         raise Invalid(f"{key[0]} {key[2]} already exists.", "name")
+    else:
+        scope.has_unreported_namesake = True
 
 
 def _try_update(row: ObjectModel) -> None:

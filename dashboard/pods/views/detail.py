@@ -153,7 +153,7 @@ def _compute_reload_key(one: PodPage) -> str:
     attempt = (last.number, last.phase, last.finished_seq) if last is not None else ()
     preview = (one.found.funnel, one.found.resources) if one.found is not None and last is None else None
     spec = mask_values(row.manifest.get("spec")) if are_values_hidden() else row.manifest.get("spec")
-    digest = salted_hmac("pod spec", json.dumps([spec, preview], sort_keys=True)).hexdigest()[:12]
+    digest = salted_hmac("pod spec", json.dumps([spec, preview], sort_keys=True), algorithm="sha1").hexdigest()[:12]
     shown = (*attempt, len(one.records), one.is_last, row.node_name, bool(row.queue), row.queue == "gated", digest)
     return "-".join(map(str, shown))
 

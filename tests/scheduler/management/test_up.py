@@ -21,6 +21,7 @@ from unittest.mock import Mock
 from urllib.error import HTTPError
 from urllib.parse import urlencode
 
+import django
 import pytest
 from websockets.sync.client import connect
 
@@ -299,7 +300,7 @@ class Developer:
 
 def check_the_whole_product_is_served(developer):
     browser = developer.browser
-    assert " on Django 5." in developer.server.text
+    assert f" on Django {django.get_version()}," in developer.server.text
     with connect(
         f"{browser.root.replace('http', 'ws')}/ws/c/demo/frames/", origin=browser.root, proxy=None
     ) as websocket:

@@ -4,7 +4,7 @@ import pickle
 
 import pytest
 from django.core.exceptions import ValidationError
-from django.db import connection
+from django.db import connection, models
 from django.db.models import Count, F, Prefetch, Value
 from django.forms import modelform_factory
 from django.test.utils import CaptureQueriesContext
@@ -213,6 +213,16 @@ def test_cleaning_writes_nothing(cluster, pod):
             row.full_clean()
     assert {query["sql"].split()[0] for query in queries} == {"SELECT"}
     assert (len(list(store.state_at(cluster.pk).objects("Node"))), differences(cluster.pk)) == (2, [])
+
+
+@pytest.mark.skipif(not hasattr(models, "FETCH_PEERS"), reason="Django 5.2 has no fetch modes")
+def test_a_column_that_was_loaded_with_its_peers_is_not_saved_as_a_change(cluster):
+    first, second = cluster.nodes.fetch_mode(models.FETCH_PEERS).defer("zone", "pod_count")
+    assert (first.zone, first.pod_count) == (cluster.nodes.first().zone, 1)
+    cluster.nodes.update(zone="newer")
+    for node in (first, second):
+        node.save()
+    assert [node.zone for node in cluster.nodes] == ["newer", "newer"]
 
 
 def test_values_may_take_the_name_of_a_relation(cluster):

@@ -516,7 +516,7 @@ class _Developer:
     def transact(self):
         with transaction.atomic():
             self.act()
-            point = transaction.savepoint()
+            point = connection.savepoint()
             with expect_no_change(self.cluster), self.chance.choice([roll_back, roll_back_to_savepoint])():
                 self.create()
                 self.act()
