@@ -4,6 +4,9 @@ VENV := .venv
 BIN := $(VENV)/bin
 COMMANDS := $(BIN)/podium $(BIN)/kubectl-podium
 PIP_VERSION := 26.3.1
+# `make test DJANGO=6.1` replaces the pinned Django. The next `make` without it installs the pinned one again.
+DJANGO :=
+INSTALL_DJANGO = $(if $(DJANGO),$(BIN)/python -m pip install --quiet --disable-pip-version-check "Django==$(DJANGO).*")
 TEST_QUICK ?= not slow
 KUBE_VERSION := 1.34.3
 KUBE := $(VENV)/kubernetes-$(KUBE_VERSION)
@@ -85,8 +88,14 @@ $(BIN)/python:
 $(COMMANDS): | $(BIN)/python
 	ln -sf ../../scripts/podium $@
 
+ifneq ($(DJANGO),$(shell cat $(VENV)/.django 2>/dev/null))
+.PHONY: $(VENV)/.runtime $(VENV)/.dev
+endif
+
 $(VENV)/.runtime: requirements.txt $(BIN)/python | $(COMMANDS)
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check -r requirements.txt
+	$(INSTALL_DJANGO)
+	@echo $(DJANGO) > $(VENV)/.django
 	@touch $@
 
 # The pip that comes with Python 3.11 takes twice as long, mostly to choose among each package's files.
@@ -94,6 +103,8 @@ $(VENV)/.runtime: requirements.txt $(BIN)/python | $(COMMANDS)
 $(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python | $(COMMANDS)
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile pip==$(PIP_VERSION)
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -r requirements-dev.txt
+	$(INSTALL_DJANGO)
+	@echo $(DJANGO) > $(VENV)/.django
 	@touch $@ $(VENV)/.runtime
 
 $(VENV)/.browser: $(VENV)/.dev scripts/browser.sh
