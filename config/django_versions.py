@@ -1,4 +1,4 @@
-"""What differs between Django 5.2 and 6.1. static/css/admin-django6.css covers the differences in the admin's markup."""
+"""What differs between Django 5.2 and 6.1. For the markup of the admin, see static/css/admin-django6.css."""
 
 from typing import Any
 

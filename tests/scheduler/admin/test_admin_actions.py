@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from django.contrib import admin
 from django.contrib.auth.models import Permission, User
 
 from scheduler.admin import node_actions
@@ -278,3 +279,11 @@ def test_what_can_be_no_row_is_answered(key, cluster, admin_client):
     answer = admin_client.post(page(Node), posted, follow=True)
     assert "Invalid selection." in answer.content.decode()
     assert admin_client.get(page(Event), {"pk__in": f"1,{'9' * 40}"}).status_code == 302
+
+
+def test_an_editable_list_has_one_button_for_actions_and_one_to_save(client, monkeypatch):
+    """Run is the name of the status line's button."""
+    client.force_login(User.objects.create_superuser("root"))
+    monkeypatch.setattr(admin.site.get_model_admin(User), "list_editable", ("is_staff",))
+    text = client.get("/admin/auth/user/").text
+    assert (text.count(">Choose one</option>"), text.count(">Go</button>"), text.count('name="_save"')) == (1, 1, 1)
