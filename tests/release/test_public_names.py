@@ -15,7 +15,7 @@ LOST = set(Path(__file__).with_name("names-lost.txt").read_text().splitlines()[1
 
 
 def find_breaks(path, holder, recorded):
-    declared = {name for base in getattr(holder, "__mro__", ()) for name in vars(base).get("__annotations__", ())}
+    declared = {name for base in getattr(holder, "__mro__", ()) for name in inspect.get_annotations(base)}
     declared |= {*getattr(holder, "base_fields", ()), *getattr(holder, "model_fields", ())}
     for name, description in recorded.items():
         value = inspect.getattr_static(holder, name, MISSING) if inspect.isclass(holder) else MISSING
