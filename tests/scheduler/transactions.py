@@ -30,7 +30,7 @@ def in_threads(*works) -> list[BaseException]:
 
 @contextmanager
 def roll_back_to_savepoint():
-    point = transaction.savepoint()
+    point = connection.savepoint()
     try:
         yield
     finally:
