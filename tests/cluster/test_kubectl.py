@@ -29,6 +29,8 @@ NAMES = sorted(path.stem for path in LABS.glob("*.txt")) if IS_FULL else SAMPLE
 DRAINS = list(DRAIN_CASES) if IS_FULL else ["healthy", "cordoned", "budgeted", "lost"]
 URGENT = """kubectl run urgent --image=app --override-type=strategic --overrides='{"spec": {"schedulerName": "mine",
     "priorityClassName": "high", "containers": [{"name": "urgent", "resources": {"requests": {"cpu": "8"}}}]}}'"""
+SCORES = r"{.metadata.annotations.kube-scheduler-simulator\.sigs\.k8s\.io/finalscore-result}"
+AWAIT_SCORES = f"kubectl wait pods --selector=app=web --for=jsonpath='{SCORES}' --timeout=120s"
 SET_UP = """
 import contextlib, io, json, sys
 from django.core.management import call_command
@@ -110,9 +112,26 @@ def test_kubectl_drain_removes_the_pods_that_the_pages_do(drains, case):
     assert drains[case].result() == sorted(f"pod/{name}" for name in DRAIN_CASES[case][1])
 
 
-def has_equal_totals(cycle):
-    reported = cycle["node_rows"].get("reported", {}).get("totals")
-    return bool(reported) and reported == dict(zip(cycle["rows"]["names"], cycle["rows"]["totals"], strict=False))
+def start_without_races(start_scheduler):
+    """Return the commands that start kube-scheduler, so that it and Podium score each later pod in the same state.
+
+    Pods and their owners reach it through separate watches, and it spreads a pod only if it knows the owner. So the
+    owners exist first, without pods. A pod's turn can pass while it starts, so one pod waits for that alone.
+    """
+    files = f"docs/examples/web.yaml {LABS}/own-scheduler.yaml"
+    return [
+        f"for file in {files}; do sed 's/replicas: .*/replicas: 0/' $file | kubectl apply -f -; done",
+        "kubectl rollout status deployment web",
+        start_scheduler,
+        """kubectl run first --image=app --overrides='{"spec": {"schedulerName": "mine"}}'""",
+        "kubectl wait --for=condition=Ready pod/first --timeout=120s",
+    ]
+
+
+def get_totals(cycle):
+    """Return the totals that the scheduler reported, and Podium's."""
+    own = dict(zip(cycle["rows"]["names"], cycle["rows"]["totals"], strict=True))
+    return cycle["node_rows"]["reported"]["totals"], own
 
 
 @pytest.mark.parametrize("program", ["python", "kube-scheduler"])
@@ -129,22 +148,23 @@ def test_an_own_scheduler_works_as_its_guide_says(server, binaries, tmp_path, pr
     else:  # with the same configuration on both sides, and then claims and a preemption
         options = "--controllers --own-scheduler mine --config docs/examples/kube-scheduler.yaml"
         lines += [f"podium import_cluster lab {options} -f {LABS}/cluster.yaml"]
-        lines += [real_scheduler if step.endswith("&") else step for step in steps]
-        lines += [f"kubectl apply -f {LABS}/own-scheduler.yaml", "kubectl rollout status statefulset db"]
+        for step in steps:
+            lines += start_without_races(real_scheduler) if step.endswith("&") else [step]
+        lines += [f"kubectl apply -f {LABS}/own-scheduler.yaml", "kubectl rollout status statefulset db", AWAIT_SCORES]
         lines += [URGENT, "kubectl wait --for=condition=Ready pod/urgent --timeout=120s", "kubectl get events"]
     printed = shell.run(re.sub(r"(?<=\s)lab(?=\s)", name, "\n".join(lines)))
-    assert not printed[-1].startswith("[exit"), printed
+    assert not printed[-1].startswith("[exit"), "\n".join(printed)
     assert (tmp_path / "lab.html").stat().st_size
-    agreed, compared = re.search(r"best nodes for (\d+) of (\d+)", Board(server, name).get("profiles/").text).groups()
+    board = Board(server, name)
+    agreed, compared = re.search(r"best nodes for (\d+) of (\d+)", board.get("profiles/").text).groups()
     if program == "python":
-        reported = Board(server, name).get("cycles/1.json").json()["node_rows"]["reported"]["totals"]
+        reported = board.get("cycles/1.json").json()["node_rows"]["reported"]["totals"]
         assert (compared, reported["node-1"]) == ("6", 8000)
     else:
-        # kube-scheduler may see a workload's first pods before the workload, and then does not spread them.
-        cycles = [Board(server, name).get(f"cycles/{number}.json").json() for number in range(1, 10)]
-        assert any(map(has_equal_totals, cycles))
-        assert int(compared) >= 9
-        assert int(agreed) >= int(compared) - 2  # on a slow machine a turn can pass while the scheduler starts
+        for number in range(1, 8):  # `first`, and the six pods of `web`
+            reported, own = get_totals(board.get(f"cycles/{number}.json").json())
+            assert reported == own, number
+        assert int(agreed) == int(compared) >= 10
         assert any("Preempted by pod" in line for line in printed)
 
 
