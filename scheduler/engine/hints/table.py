@@ -24,29 +24,37 @@ _on = on_event
 _TABLE: dict[str, tuple[Registration, ...]] = {}
 """Registrations by plugin name, for plugins written against 0.1.0. New ones implement `events_to_register`."""
 
-_GANG = (
-    on_event(NODE, ADD | Action.UPDATE_NODE_ALLOCATABLE | Action.UPDATE_NODE_LABEL),
-    on_event(POD, DELETE | Action.UPDATE_POD_SCALE_DOWN),
-    on_event("PersistentVolumeClaim", ADD | UPDATE),
-    on_event("PersistentVolume", ADD | UPDATE),
-)
-"""The events after which a gang may have more room."""
-
 _EVERYTHING = tuple(Registration(event_of(resource, Action.ALL)) for resource in (POD, NODE, *RESOURCES.values()))
 """The registrations of a plugin that declares none: every event retries the pods that it rejected."""
-
-
-@cache
-def _get_declared(hook: Callable[[], tuple[Registration, ...] | None]) -> tuple[Registration, ...] | None:
-    return hook()
 
 
 def registrations(plugin: str) -> tuple[Registration, ...]:
     """Return a plugin's event registrations, including the implicit one for taint updates if
     it registers for new nodes.
     """
-    declared = _GANG if plugin == GANG_SCHEDULING else _get_declared(registry().get(plugin, Plugin).events_to_register)
-    registered = _TABLE.get(plugin, declared)
+    if plugin in _TABLE:
+        return _complete_registrations(_TABLE[plugin])
+    return _load_registrations(
+        _list_gang_events if plugin == GANG_SCHEDULING else registry().get(plugin, Plugin).events_to_register
+    )
+
+
+def _list_gang_events() -> tuple[Registration, ...]:
+    """Return the events after which a gang may have more room."""
+    return (
+        on_event(NODE, ADD | Action.UPDATE_NODE_ALLOCATABLE | Action.UPDATE_NODE_LABEL),
+        on_event(POD, DELETE | Action.UPDATE_POD_SCALE_DOWN),
+        on_event("PersistentVolumeClaim", ADD | UPDATE),
+        on_event("PersistentVolume", ADD | UPDATE),
+    )
+
+
+@cache  # every fork of a simulation asks for all plugins
+def _load_registrations(hook: Callable[[], tuple[Registration, ...] | None]) -> tuple[Registration, ...]:
+    return _complete_registrations(hook())
+
+
+def _complete_registrations(registered: tuple[Registration, ...] | None) -> tuple[Registration, ...]:
     if registered is None:
         return _EVERYTHING
     actions = 0
