@@ -22,6 +22,7 @@ from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 _INT64 = 2**64
 _MAX_TOTAL_SCORE = 2**63 - 1
+_PointsByPlugin = dict[str, frozenset[str]]
 
 
 class Expanded(msgspec.Struct, frozen=True):
@@ -46,14 +47,14 @@ def expand(profile: Manifest, behavior: Behavior = DEFAULT_BEHAVIOR) -> Expanded
     sections, known = profile["plugins"], known_plugins(behavior)
     _check_fit(profile)
     instantiated = sorted(list_enabled_plugins(sections) & known.keys())
-    specific = {point: _list_explicit_plugins(point, sections[point], behavior) for point in POINTS}
-    expanded = {point: tuple(_with_multi_point(point, specific[point], sections, behavior)) for point in POINTS}
+    specific = {point: _list_explicit_plugins(point, sections[point], known) for point in POINTS}
+    expanded = {point: tuple(_with_multi_point(point, specific[point], sections, known)) for point in POINTS}
     name = profile["schedulerName"]
     if (count := len(expanded["queueSort"])) != 1:
         raise Invalid(f'only one queue sort plugin required for profile with scheduler name "{name}", but got {count}')
     if not expanded["bind"]:
         raise Invalid(f'at least one bind plugin is needed for profile with scheduler name "{name}"')
-    return Expanded(expanded, _weights(sections, behavior), tuple(instantiated))
+    return Expanded(expanded, _weights(sections, known), tuple(instantiated))
 
 
 def _check_fit(profile: Manifest) -> None:
@@ -71,16 +72,16 @@ def _names(plugin_set: Manifest, field: str = "enabled") -> list[str]:
     return [one["name"] for one in plugin_set.get(field, ())]
 
 
-def _list_explicit_plugins(point: str, plugin_set: Manifest, behavior: Behavior) -> list[str]:
+def _list_explicit_plugins(point: str, plugin_set: Manifest, known: _PointsByPlugin) -> list[str]:
     """Return the plugins that are explicitly enabled at one extension point.
 
     Raise Invalid for unknown, unsuitable or repeated ones.
     """
     names = _names(plugin_set)
     for number, name in enumerate(names):
-        if name not in known_plugins(behavior):
+        if name not in known:
             raise _build_missing_error(point, name)
-        if point not in known_plugins(behavior)[name]:
+        if point not in known[name]:
             raise Invalid(f'plugin "{name}" does not extend {type_name(point)} plugin')
         if name in names[:number]:
             raise Invalid(f'plugin "{name}" already registered as "{type_name(point)}"')
@@ -93,7 +94,7 @@ def _build_missing_error(point: str, name: str) -> Invalid:
     return Invalid(f'{type_name(point)} "{name}" does not exist' + (f"; {load_error}" if load_error else ""))
 
 
-def _with_multi_point(point: str, specific: list[str], sections: Manifest, behavior: Behavior) -> Iterator[str]:
+def _with_multi_point(point: str, specific: list[str], sections: Manifest, known: _PointsByPlugin) -> Iterator[str]:
     """Yield an extension point's plugins in order: those overriding multiPoint, the other
     multiPoint plugins, then the rest.
     """
@@ -104,9 +105,9 @@ def _with_multi_point(point: str, specific: list[str], sections: Manifest, behav
     overriding: set[str] = set()
     general: list[str] = []
     for name in _names(sections["multiPoint"]):
-        if name not in known_plugins(behavior):
+        if name not in known:
             raise _build_missing_error(point, name)
-        if point not in known_plugins(behavior)[name] or name in disabled:
+        if point not in known[name] or name in disabled:
             continue
         if name in specific:
             overriding.add(name)
@@ -119,7 +120,7 @@ def _with_multi_point(point: str, specific: list[str], sections: Manifest, behav
     yield from (name for name in specific if name not in overriding)
 
 
-def _weights(sections: Manifest, behavior: Behavior) -> dict[str, int]:
+def _weights(sections: Manifest, known: _PointsByPlugin) -> dict[str, int]:
     """Return each Score plugin's weight.
 
     Its first entry wins, and 0 means 1. Raise Invalid if the total could overflow int64.
@@ -128,7 +129,7 @@ def _weights(sections: Manifest, behavior: Behavior) -> dict[str, int]:
     total = 0
     for reference in (*sections["score"].get("enabled", ()), *sections["multiPoint"].get("enabled", ())):
         name, weight = reference["name"], reference["weight"] or 1
-        if name in weights or "score" not in known_plugins(behavior)[name]:
+        if name in weights or "score" not in known[name]:
             continue
         if weight * MAX_NODE_SCORE > _wrap_int64(_MAX_TOTAL_SCORE - total):
             raise Invalid("total score of Score plugins could overflow")
