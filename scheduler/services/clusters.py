@@ -259,7 +259,8 @@ def _insert(cluster: Cluster, replace: bool) -> list[int]:
     if the name is taken.
     """
     replaced = list(Cluster.objects.filter(name=cluster.name).values_list("pk", flat=True)) if replace else []
-    Cluster.objects.filter(pk__in=replaced).delete()
+    if replaced:
+        Cluster.objects.filter(pk__in=replaced).delete()
     try:
         with transaction.atomic():
             cluster.insert_row()
