@@ -11,7 +11,7 @@ TEST_QUICK ?= not slow
 KUBE_VERSION := 1.34.3
 KUBE := $(VENV)/kubernetes-$(KUBE_VERSION)
 # A process for each core, up to four. They take the tests in order and few at a time, so that all have work to the end.
-PYTEST := $(BIN)/python -m pytest --numprocesses=auto --maxprocesses=4 --maxschedchunk=4
+PYTEST := $(BIN)/python -m pytest --numprocesses=auto --maxprocesses=4 --maxschedchunk=4 $(TEST_OPTIONS)
 # Many container images set this; each of the dozens of processes that tests start would compile Podium anew.
 unexport PYTHONDONTWRITEBYTECODE
 
