@@ -20,7 +20,7 @@ from scheduler.services.runs import run_live, set_run_pace
 from tests.engine.workload_world import a_template, a_workload
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from scheduler.services.runs import run_to_end, set_run_pace
 from scheduler.services.steps import load_snapshot_facts
 from tests.scheduler.builders import a_cluster
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 
 @pytest.fixture

@@ -20,7 +20,7 @@ from tests.scheduler.runner.running import runner, turns
 from tests.services import PATIENCE_SECONDS, wait_until
 
 __all__ = ["runner"]
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.services]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.services, pytest.mark.above_the_store]
 PER_NODE, IN_PROCESS = "one task per node", "in process"
 
 

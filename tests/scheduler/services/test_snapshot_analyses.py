@@ -16,7 +16,7 @@ from tests.sampling import IS_FULL
 from tests.scheduler.playing import make_random_edit
 from tests.what_if import manifests as build
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 
 @pytest.fixture(autouse=True)

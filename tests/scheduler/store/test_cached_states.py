@@ -16,7 +16,7 @@ from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.playing import FULL, create_cluster, make_random_edit, patch, read_head
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 
 @pytest.fixture

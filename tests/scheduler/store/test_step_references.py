@@ -21,7 +21,7 @@ from scheduler.store.step_references import StepReferences
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.playing import finish_run, patch, read_head
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 MIGRATION = "0031_step_references"
 
 
