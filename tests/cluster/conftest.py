@@ -1,4 +1,4 @@
-"""Tests against a real control plane; `make test-cluster` runs them. Each test file gets an empty cluster."""
+"""Tests against a real control plane; `make test-cluster` runs them."""
 
 import os
 from pathlib import Path
@@ -32,7 +32,7 @@ def rare_go_collections():
         yield
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def binaries():
     binaries = Path(os.environ.get("PODIUM_KUBE_BIN", "")).absolute()
     if missing := [name for name in PROGRAMS if not (binaries / name).is_file()]:
@@ -42,8 +42,16 @@ def binaries():
 
 @pytest.fixture(scope="module")
 def control_plane(binaries, tmp_path_factory):
-    """etcd and the API server."""
+    """etcd and the API server, empty for each test file."""
     with ControlPlane(binaries, tmp_path_factory.mktemp("control-plane")) as plane:
+        plane.start_api_server()
+        yield plane
+
+
+@pytest.fixture(scope="session")
+def shared_plane(binaries, tmp_path_factory):
+    """One API server for the files that only read, send dry runs, or write in namespaces of their own."""
+    with ControlPlane(binaries, tmp_path_factory.mktemp("shared-plane")) as plane:
         plane.start_api_server()
         yield plane
 

@@ -56,13 +56,13 @@ COMPLETED_LATER = {
 
 
 @pytest.fixture(scope="module", params=CASES, ids=lambda case: case[1])
-def created(request, control_plane):
+def created(request, shared_plane):
     """A manifest, and the spec that the server makes of it."""
     version, kind, spec = request.param
     manifest = {"apiVersion": version, "kind": kind, "metadata": {"name": "web"}, "spec": spec}
     root = "/api/v1" if version == "v1" else f"/apis/{version}"
     scope = "" if kind == "Namespace" else "namespaces/default/"
-    return manifest, control_plane.request("POST", f"{root}/{scope}{kind.lower()}s?dryRun=All", manifest)["spec"]
+    return manifest, shared_plane.request("POST", f"{root}/{scope}{kind.lower()}s?dryRun=All", manifest)["spec"]
 
 
 def resolve_unsure(decoded, real):

@@ -13,8 +13,8 @@ def read_enums(definitions, names):
     }
 
 
-def test_each_field_has_the_real_values(control_plane):
-    real = control_plane.request("GET", "/openapi/v2")["definitions"]
+def test_each_field_has_the_real_values(shared_plane):
+    real = shared_plane.request("GET", "/openapi/v2")["definitions"]
     own = build_openapi_v2(_list_known_resources())["definitions"]
     shared = real.keys() & own.keys()
     assert "io.k8s.api.core.v1.Toleration" in shared

@@ -13,14 +13,14 @@ PODS = 150
 
 @pytest.mark.parametrize("version", ["latest", "v1.18", "v1.24", "v1.31"])
 @pytest.mark.parametrize("level", ["baseline", "restricted"])
-def test_random_pods_get_the_api_servers_answer(control_plane, level, version):
+def test_random_pods_get_the_api_servers_answer(shared_plane, level, version):
     name = f"{level}-{version.replace('.', '-')}"
-    namespace = control_plane.request("POST", "/api/v1/namespaces", enforcing(level, version, name))
-    standard = read_standard(namespace["metadata"]["labels"], int(control_plane.request("GET", "/version")["minor"]))
+    namespace = shared_plane.request("POST", "/api/v1/namespaces", enforcing(level, version, name))
+    standard = read_standard(namespace["metadata"]["labels"], int(shared_plane.request("GET", "/version")["minor"]))
     answers = set()
     for pod in map(make_random_pod, range(PODS)):
         try:
-            control_plane.request("POST", f"/api/v1/namespaces/{name}/pods?dryRun=All", pod)
+            shared_plane.request("POST", f"/api/v1/namespaces/{name}/pods?dryRun=All", pod)
             real = ""
         except ApiError as error:
             if error.status != 403:
