@@ -27,6 +27,7 @@ from tests.browser.looks import keep
 from tests.browser.pages import PATIENCE_MS, SharedPage, create_page
 from tests.scheduler.runner.running import Started
 from tests.services import redis_socket, redis_url, shared_worker, start_worker, wait_until, worker_and_url
+from tests.shared_directories import build_once
 
 __all__ = ["redis_socket", "redis_url", "shared_worker", "start_worker", "worker_and_url"]
 
@@ -56,14 +57,15 @@ def _place(item: pytest.Item) -> int:
 
 
 @pytest.fixture(scope="session")
-def static_root(tmp_path_factory: pytest.TempPathFactory, django_db_setup: None) -> Path:
+def static_root(request: pytest.FixtureRequest, django_db_setup: None) -> Path:
     """Static files as they are served in earnest: hashed, compressed."""
     from django.test import override_settings
 
-    root = tmp_path_factory.mktemp("static")
-    with override_settings(STATIC_ROOT=root):
-        call_command("collectstatic", interactive=False, verbosity=0)
-    return root
+    def collect(root: Path) -> None:
+        with override_settings(STATIC_ROOT=root):
+            call_command("collectstatic", interactive=False, verbosity=0)
+
+    return build_once(request, "static", collect)
 
 
 @pytest.fixture(scope="session")

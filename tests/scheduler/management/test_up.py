@@ -30,6 +30,7 @@ from scheduler.management.commands import up as up_command
 from scheduler.management.embedded import find_server
 from scheduler.management.errors import StartError
 from tests.services import ROOT, wait_until
+from tests.shared_directories import build_once
 
 PATIENCE_SECONDS = 90
 SERVER = Path(find_server()).name
@@ -118,10 +119,8 @@ def home(tmp_path):
     return tmp_path / "home"
 
 
-@pytest.fixture(scope="session")
-def prepared_home(tmp_path_factory) -> Path:
-    """A data directory with static files, tables and demos, but no administrator."""
-    home = tmp_path_factory.mktemp("prepared")
+def prepare_home(home: Path) -> None:
+    """Give a data directory static files, tables and demos, but no administrator."""
     code = """
 import django
 django.setup()
@@ -133,12 +132,12 @@ django.db.connection.close()
 """
     settings = {"DJANGO_SETTINGS_MODULE": "config.settings"}
     subprocess.run([sys.executable, "-c", code], cwd=ROOT, env=environment(home, **settings), check=True)
-    return home
 
 
 @pytest.fixture
-def prepared(home, prepared_home):
+def prepared(home, request):
     """Spare `up` the slow parts of a first start."""
+    prepared_home = build_once(request, "prepared", prepare_home)
     shutil.copytree(prepared_home / "static", home / "static", copy_function=os.link)
     shutil.copy(prepared_home / "podium.sqlite3", home)
 
