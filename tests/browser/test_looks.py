@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 from django.urls import URLPattern, URLResolver
-from playwright.sync_api import Page, expect
+from playwright.sync_api import APIResponse, Page, expect
 
 from dashboard.urls import urlpatterns
 from scheduler import services
@@ -65,9 +65,12 @@ def addresses(patterns: list[Any], before: str = "/") -> Iterator[str]:
                 yield address
 
 
-def list_pages(page: Page, url: str, candidates: list[str]) -> list[str]:
+def request_all(page: Page, url: str, candidates: list[str]) -> dict[str, APIResponse]:
+    return {address: page.request.get(url + address, max_redirects=0) for address in candidates}
+
+
+def list_pages(asked: dict[str, APIResponse]) -> list[str]:
     """Addresses that answer with a page; those of data, parts, commands and of what is not there are left out."""
-    asked = {address: page.request.get(url + address, max_redirects=0) for address in candidates}
     shown = {
         at: answer for at, answer in asked.items() if "attachment" not in answer.headers.get("content-disposition", "")
     }
@@ -121,14 +124,14 @@ def test_every_page_is_accessible_and_fits_the_screen(visit, cluster, writer):
     elsewhere(autoscaled_create)
     visitor = visit(color_scheme="light", reduced_motion="reduce")
     found: list[str] = []
-    candidates = [*addresses(urlpatterns), *MORE]
-    public = list_pages(visitor.page, visitor.site.url, candidates)
+    asked = request_all(visitor.page, visitor.site.url, [*addresses(urlpatterns), *MORE])
+    public = list_pages(asked)
     assert len(public) >= 18, public
     for address in public:
         check = looked_at if IS_FULL or address in IN_EVERY_LAYOUT else check_briefly
         found += check(visitor.open(address), address)
-    others = [address for address in candidates if address not in public]
-    private = list_pages(visitor.log_in().page, visitor.site.url, others)
+    refused = [address for address, answer in asked.items() if not answer.ok and answer.status != 405]
+    private = list_pages(request_all(visitor.log_in().page, visitor.site.url, refused))
     assert "/tokens/" in private
     for address in (*private, "/api/v1/docs"):
         found += [f"{address}: {one}" for one in find_layout_faults(visitor.open(address))]
@@ -136,7 +139,9 @@ def test_every_page_is_accessible_and_fits_the_screen(visit, cluster, writer):
 
 
 def test_dialogs_and_high_contrast_are_accessible_too(visit, cluster):
-    page = visit(color_scheme="light", contrast="more").open("/c/demo/")
+    visitor = visit(color_scheme="light")
+    visitor.page.emulate_media(contrast="more")
+    page = visitor.open("/c/demo/")
     page.keyboard.press("?")
     found = violations(page)
     keep(page, "keys in high contrast")
