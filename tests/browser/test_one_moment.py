@@ -53,6 +53,13 @@ def open_disturbed(visitor, path, seed):
     return page, reports
 
 
+def close_other_pages(visitor):
+    """Let the next test have the shared page, which is discarded if another is left beside it."""
+    for page in visitor.context.pages:
+        if page is not visitor.page:
+            page.close()
+
+
 def read_page(page):
     try:
         return page.evaluate(READ_PAGE)
@@ -140,6 +147,7 @@ def test_the_board_and_the_admin_show_one_moment(visit, writer, runner, seed):
     assert len({paint["keys"][0] for paint in elsewhere(check_paints, cluster, reports)}) > 5
     assert any(paint["active"] for paint in elsewhere(check_paints, cluster, admin_reports))
     assert any("lost" in report for report in reports)
+    close_other_pages(visitor)
 
 
 def test_queue_and_a_uniteddeployment_show_one_moment(visit, writer, runner):
@@ -157,6 +165,7 @@ def test_queue_and_a_uniteddeployment_show_one_moment(visit, writer, runner):
         for key, heading in headings:
             html = page.request.get(f"{page.url}?at={key.split()[1]}").text()
             assert heading in re.sub(r"<[^>]+>", "", html)
+    close_other_pages(visitor)
 
 
 def test_a_step_makes_one_request_and_a_further_viewer_none(visit, writer):

@@ -20,7 +20,8 @@ def cluster(site: Any) -> Any:
 
 
 def test_weights_are_saved_as_an_event_and_used_by_the_next_cycle(visit, cluster, writer):
-    page = visit().log_in().open("/c/demo/profiles/")
+    visitor = visit().log_in()
+    page = visitor.open("/c/demo/profiles/")
     expect(page.get_by_text("unsaved changes")).to_be_hidden()
     expect(page.get_by_role("link", name="Discard")).to_be_hidden()
     page.get_by_label("Weight of NodeResourcesFit").fill("7")
@@ -32,7 +33,9 @@ def test_weights_are_saved_as_an_event_and_used_by_the_next_cycle(visit, cluster
     expect(page.locator("#status[data-state=forecast]")).to_be_visible()
     expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
     elsewhere(services.cycle_step, cluster.pk)
-    page = visit().open("/c/demo/")
+    page.goto(f"{visitor.site.url}/healthz")  # so that no open page loses its session
+    visitor.context.clear_cookies()
+    visitor.open("/c/demo/")
     expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
 
 
@@ -77,7 +80,8 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
 
 
 def test_the_schedulers_message_can_be_copied(visit, cluster):
-    visitor = visit(permissions=["clipboard-read", "clipboard-write"])
+    visitor = visit()
+    visitor.context.grant_permissions(["clipboard-read", "clipboard-write"])
     page = visitor.open("/c/demo/pods/default/big/?tab=message")
     page.get_by_role("button", name="Copy message").click()
     expect(page.locator("#live")).to_contain_text("Copied")

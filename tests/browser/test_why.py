@@ -120,7 +120,9 @@ def test_arrows_move_between_attempts_and_keep_the_focus(visit, site):
 
 
 def test_the_message_and_the_text_for_an_issue_can_be_taken_along(visit, pods):
-    page = visit(permissions=["clipboard-read", "clipboard-write"]).open(WAITING)
+    visitor = visit()
+    visitor.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    page = visitor.open(WAITING)
     open_fold(page, "Scheduler message")
     page.get_by_label("Kubernetes version of the message").select_option("1.33")
     expect(page).to_have_url(re.compile("form=1.33"))
@@ -208,7 +210,7 @@ def test_a_name_of_many_words_does_not_crash_the_tab(visit, site):
 def test_the_dry_run_of_a_long_queue_follows_the_page_and_can_be_retried_by_keyboard(visit, site):
     pods = [a_pod(f"web-{number:02}", cpu="100m") for number in range(60)]
     elsewhere(lambda: cluster_create("demo", [a_node("n1", memory="1Ti"), *pods], start_us=START_US))
-    visitor = visit(locale="en-US")
+    visitor = visit()
     visitor.page.route(re.compile("wait=1"), lambda route: route.abort(), times=1)
     page = visitor.open("/c/demo/pods/default/web-50/")
     expect(page.locator("#live")).to_contain_text("The forecast could not be loaded")
