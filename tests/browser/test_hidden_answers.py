@@ -59,10 +59,11 @@ def test_two_runs_that_differ_from_the_next_cycle_on_look_and_sound_alike(visit,
         return cluster
 
     visitor, seen, endings = visit(reduced_motion="reduce").log_in(), [], []
+    page = visitor.page
     for tier in ("x", "y"):
         cluster = elsewhere(create, tier)
-        page = visitor.open("/c/twin/queue/")
-        hide_answers(page)
+        if not seen:  # the browser keeps the switch
+            hide_answers(visitor.open("/c/twin/queue/"))
         views = [
             perceive(visitor.open(f"/c/twin/{path}")) for path in ("", "pods/", "pods/default/second/", "problems/")
         ]

@@ -57,9 +57,9 @@ def test_a_step_and_its_arithmetic_by_keys_alone(visit, cluster):
 
 
 def test_a_phone_is_told_of_no_keys(visit, cluster):
-    page = visit(has_touch=True, is_mobile=True).log_in_by_form().page
-    page.set_viewport_size(PHONE)
-    page.goto(page.url + "c/demo/")
+    visitor = visit(has_touch=True, is_mobile=True).log_in()
+    visitor.page.set_viewport_size(PHONE)
+    page = visitor.open("/c/demo/")
     expect(page.get_by_role("button", name="Step", exact=True)).to_be_in_viewport()
     page.get_by_role("button", name="Search").click()
     palette = page.get_by_role("dialog", name="Search or command")

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler.execution import alive
-from scheduler.management.bootstrap import create_demo
+from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import choose_speed
 from tests.scheduler.runner.running import Started
@@ -18,7 +18,8 @@ PLACED = "ml/notebook-ada"
 
 @pytest.fixture
 def demo(site, writer, shared_worker):
-    elsewhere(create_demo, print)
+    for name in ("demo", "rollout"):
+        elsewhere(DEMOS[name])
     runner = Started()
     wait_until(lambda: alive("runner"))
     yield
@@ -74,7 +75,7 @@ def test_the_tour(demo, visit):
     # 5. Remove a node's only taint in the admin: the open board moves the pod to BackoffQ, and a run counts down.
     open_section(page, "Board")
     wait_until_live(page)
-    admin = visit().log_in_by_form().open("/admin/scheduler/node/?q=gpu-a-01")
+    admin = visit().log_in().open("/admin/scheduler/node/?q=gpu-a-01")
     click_and_load(admin.get_by_role("link", name="gpu-a-01").first)
     admin.locator(".field-taints [data-row-drop]").click()
     admin.get_by_role("button", name="Save", exact=True).click()

@@ -82,9 +82,9 @@ SAMPLE = [("classic", "", True), ("rollout", "queue/", False)]
 def test_the_file_shows_what_the_dashboard_shows(visit, open_file, name, path, by_phase):
     cluster = elsewhere(lambda: play(DEMOS[name]()))
     saved = open_file(cluster)
-    served = rest(visit(reduced_motion="reduce").open(f"/c/{name}/{path}"))
-    press([served], "Shift+R")
-    served.reload()  # or its lanes would have opened already, at the end of the run
+    visitor = visit(reduced_motion="reduce")
+    start = visitor.page.request.get(f"{visitor.site.url}/c/{name}/position.json?to=restart").json()["at"]
+    served = visitor.open(f"/c/{name}/{path}?at={start}")
     rest(served).evaluate("document.querySelector('.frame').style.setProperty('--nav-w', '0px')")  # for equal labels
     if path:
         with saved.expect_event("load"):

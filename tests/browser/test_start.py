@@ -1,29 +1,31 @@
 """A cluster that the user builds has a start, to which Restart and Reset return."""
 
+from django.test import Client
 from playwright.sync_api import expect
 
+from scheduler.models import Cluster, Pod
 from tests.browser import looks
-from tests.browser.conftest import click_and_load
-from tests.browser.drawer import choose_on_board, find_field, find_save, save_in_drawer
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.drawer import find_field, save_in_drawer
 from tests.browser.layout import find_layout_faults
 from tests.browser.pages import press_and_wait, run_to_end
+from tests.scheduler.admin.admin_page import add
 
 
 def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(visit, writer, runner):
-    page = visit(reduced_motion="reduce").log_in().open("/")
+    client = Client()
+    elsewhere(client.force_login, writer)
+    elsewhere(add, client, Cluster)
+    page = visit(reduced_motion="reduce").log_in().open(f"/c/{elsewhere(Cluster.objects.get).name}/")
     menu, status, queues = page.locator("#edit-menu"), page.locator("#status-sentence"), page.locator("#queues")
     node = page.locator("[data-select='node:node-1']:visible").first
-    click_and_load(page.get_by_role("link", name="New cluster"))
-    click_and_load(find_save(page))
     node.click()
     page.locator("selection-dock summary").click()
     page.locator("selection-dock").get_by_role("link", name="Edit").click()
     find_field(page, "taints-key").fill("dedicated")
     find_field(page, "taints-effect").select_option("NoSchedule")
     save_in_drawer(page)
-    choose_on_board(page, "Add a pod")
-    find_field(page, "count").fill("3")
-    save_in_drawer(page)
+    elsewhere(lambda: add(client, Pod, count=3))
     expect(status).to_contain_text("would")
 
     run_to_end(page)

@@ -212,7 +212,8 @@ def test_the_tutorial_ends_with_the_outage_of_a_zone(visit, writer):
 
 
 def test_the_default_question_is_the_outage_of_each_zone(visit, writer):
-    page = open_demos(visit, "autoscaled").open("/c/autoscaled/what-if/")
+    elsewhere(DEMOS["autoscaled"])
+    page = visit().log_in().open("/c/autoscaled/what-if/")
     page.get_by_role("form", name="Do we survive an outage?").get_by_role("button", name="Run simulation").click()
     expect(page.get_by_role("region", name="After losing")).to_be_visible(timeout=30_000)
     save_picture(page, "what-if")
