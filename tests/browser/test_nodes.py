@@ -1,4 +1,4 @@
-"""The nodes in a browser: the node at the side, cordon and back, a drain with its preview."""
+"""The nodes in a browser: the node at the side, cordon and back, and the search."""
 
 from typing import Any
 
@@ -6,7 +6,6 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.models import Node
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations
@@ -101,18 +100,6 @@ def test_the_page_follows_the_news_and_finds_what_is_searched_for(visit, cluster
     with page.expect_download() as download:
         page.get_by_role("link", name="CSV").click()
     assert download.value.path().read_text().count("\n") == 4
-
-
-def test_a_drain_is_shown_before_it_is_done(visit, cluster):
-    page = visit().log_in().open("/c/demo/nodes/spot-0/")
-    page.get_by_role("main").get_by_label("More").press("Enter")
-    page.get_by_role("link", name="Drain…").click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("fails Draining node spot-0 leaves default/big")
-    expect(page.get_by_role("region", name="Reasons")).to_contain_text("default/big")
-    expect(page.locator(".plan")).to_contain_text("not managed by a controller")
-    page.get_by_role("button", name="Drain spot-0").click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("has 0 pods, and is cordoned")
-    assert elsewhere(lambda: Node.objects.get(cluster=cluster, name="spot-0").unschedulable)
 
 
 def test_a_nodes_folds_follow_the_address_and_load_when_opened(visit, cluster):

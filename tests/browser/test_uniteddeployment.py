@@ -202,16 +202,6 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     expect(page.get_by_role("heading", level=1)).to_contain_text("b-1")
 
 
-def test_the_list_leads_to_the_page(visit, cluster):
-    page = visit().open("/c/rollout/export/")  # a light page: nothing of it is in the way of the next
-    page.get_by_role("link", name="UnitedDeployments").or_(page.get_by_role("link", name="UDs")).first.click()
-    page.locator("#u-facts").get_by_role("link", name="UnitedDeployment").click()
-    page.wait_for_url("**/uniteddeployments/", wait_until="domcontentloaded")
-    page.get_by_role("region", name="Table of UnitedDeployments").get_by_role("link", name="storefront").click()
-    page.wait_for_url(f"**{ADDRESS}", wait_until="domcontentloaded")
-    expect(page.get_by_role("heading", level=1)).to_contain_text("shop/storefront")
-
-
 def test_saving_the_first_one_leads_to_its_page(visit, cluster, writer):
     elsewhere(services.objects_delete, cluster.pk, [("UnitedDeployment", "shop", "storefront")])
     page = visit().log_in().open("/c/rollout/uniteddeployments/?lone=1")

@@ -5,6 +5,7 @@ import re
 import pytest
 from django.contrib.auth.models import Permission, User
 from django.test import Client
+from django.utils.html import strip_tags
 
 from dashboard.nodes.drain_preview import BLOCKED, delete_preview, drain_preview
 from scheduler import services, store
@@ -177,6 +178,24 @@ def test_the_preview_writes_nothing_and_is_held_to(mira, lab):
     answer = mira.post("/c/lab/nodes/node-0/drain/", {"seen": before}, follow=True)
     assert "The cluster has been modified" in answer.content.decode()
     assert not Node.objects.get(cluster=lab, name="node-0").unschedulable
+
+
+@pytest.mark.slow
+def test_a_drain_is_shown_before_it_is_done(mira):
+    def read(page, start, end):
+        return " ".join(strip_tags(re.search(rf"<[^<>]*{start}.*?{end}", page, re.DOTALL)[0]).split())
+
+    cluster = a_cluster(nodes=2, pods=0, bound=0, name="lab", more=[a_pod("big", cpu="3900m", nodeName="node-0")])
+    drain = "/c/lab/nodes/node-0/drain/"
+    assert "Drain…" in read(mira.get("/c/lab/nodes/node-0/").text, f'href="{drain}"', "</a>")
+    page = mira.get(drain).text
+    assert "fails Draining node node-0 leaves default/big" in read(page, "h1", "</h1>")
+    assert "default/big" in read(page, 'aria-labelledby="h-reasons"', "</section>")
+    assert "not managed by a controller" in read(page, 'class="plan"', "</section>")
+    assert read(page, "node-do", "</button>") == "Drain node-0"
+    seen = re.search(r'name="seen" value="(\d+)"', page)[1]
+    assert "has 0 pods, and is cordoned" in read(mira.post(drain, {"seen": seen}, follow=True).text, "h1", "</h1>")
+    assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
 
 
 DEEDS = {

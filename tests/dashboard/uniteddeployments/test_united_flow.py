@@ -1,6 +1,9 @@
 """What a UnitedDeployment's page foretells: the flow of pods, and where rehearsing ends."""
 
+import re
+
 import pytest
+from django.utils.html import strip_tags
 
 from dashboard.uniteddeployments.presenters import preview as rehearsal
 from dashboard.uniteddeployments.presenters.flow import PodPlacement, build_flow
@@ -145,6 +148,17 @@ def test_only_the_navigation_skips_to_a_lone_united_deployment(browser):
     assert f'href="{listing}?lone=1"' in browser.get(listing).text
     assert browser.get(listing, {"lone": 1}).url == ADDRESS
     assert browser.get(listing, {"lone": 1, "at": 1}).status_code == 200
+
+
+@pytest.mark.slow
+def test_the_list_and_the_page_lead_to_each_other(browser):
+    listing = f"/c/{made().name}/uniteddeployments/"
+    assert f'href="{listing}?lone=1"' in browser.get("/c/demo/export/").text
+    table = browser.get(listing).text.partition('aria-label="Table of UnitedDeployments"')[2].partition("</table>")[0]
+    assert f'<a href="{ADDRESS}">ud</a>' in table
+    page = browser.get(ADDRESS).text
+    assert any("default/ud" in strip_tags(heading) for heading in re.findall(r"<h1.*?</h1>", page, re.DOTALL))
+    assert re.search(rf'id="u-facts"[^>]*>\s*<a href="{listing}"[^>]*>UnitedDeployment</a>', page)
 
 
 @pytest.mark.slow
