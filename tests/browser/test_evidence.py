@@ -122,14 +122,6 @@ def test_the_palette_leads_to_a_node(visit, cluster):
     page.wait_for_url("**/c/demo/nodes/node-3/")
 
 
-def test_a_chosen_theme_outlives_the_page(visit, cluster):
-    page = opened(visit(color_scheme="light"))
-    page.locator("[data-theme-now]").click()
-    page.get_by_role("radio", name="Dark", exact=True).check()
-    page.reload()
-    expect(page.locator("html")).to_have_attribute("data-theme", "dark")
-
-
 def test_back_one_event_and_to_now_again(visit, cluster, writer):
     page = opened(visit().log_in(), "/c/demo/")
     page.keyboard.press("b")

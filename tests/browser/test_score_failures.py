@@ -32,7 +32,9 @@ def page(visit: Any, site: Any, monkeypatch: Any) -> Any:
     return page
 
 
-def test_the_cell_that_failed_says_why(page):
+def test_a_whole_list_is_named_and_the_cell_that_failed_says_why_and_is_marked_in_the_table(page):
+    expect(page.locator(".rows-phases")).to_contain_text("Whole list")
+    expect(page.locator(".rows-plugin").last).to_have_text("CpuPlace")
     cell = page.locator(".rows-cell", has_text="✕")
     expect(cell).to_have_attribute("aria-label", TOLD)
     cell.click()
@@ -41,10 +43,4 @@ def test_the_cell_that_failed_says_why(page):
     expect(page.locator("weight-preview")).to_be_hidden()
     page.locator("[data-opens]").click()
     expect(page.locator("scheduler-message")).to_contain_text("Fragile.score raised LookupError: crack")
-
-
-def test_a_whole_list_is_named_and_the_table_marks_the_same_cell(page):
-    expect(page.locator(".rows-phases")).to_contain_text("Whole list")
-    expect(page.locator(".rows-plugin").last).to_have_text("CpuPlace")
-    page.locator("[data-opens]").click()
     expect(page.locator("score-table tr", has_text="failed").locator("th")).to_have_text(["glass"])
