@@ -6,12 +6,11 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from xdist import is_xdist_worker
 
-from config.private_files import lock_file
 from scripts.check_install import build_wheel, check_assistant, check_dashboard, create_user, run
 from scripts.support import ROOT
 from tests.scheduler.builders import a_node, a_pod
+from tests.shared_directories import build_once
 
 
 def install(source, target):
@@ -22,12 +21,7 @@ def install(source, target):
 @pytest.fixture(scope="module")
 def installed(request, tmp_path_factory):
     """One installation for all processes of xdist, which then share its bytecode too."""
-    own = tmp_path_factory.getbasetemp()
-    target = (own.parent if is_xdist_worker(request) else own) / "installed-wheel"
-    with lock_file(target.with_suffix(".lock")):
-        if not target.exists():
-            install(build_wheel(tmp_path_factory.mktemp("dist")), target)
-    return target
+    return build_once(request, "wheel", lambda target: install(build_wheel(tmp_path_factory.mktemp("dist")), target))
 
 
 @pytest.fixture
