@@ -24,7 +24,7 @@ def connected(settings, monkeypatch):
         states.append(connection.connection is not None)
         return pbkdf2(*args, **kwargs)
 
-    monkeypatch.setattr(hashers.PBKDF2PasswordHasher, "iterations", ITERATIONS)
+    monkeypatch.setattr("dashboard.passwords.Hasher.iterations", ITERATIONS)
     monkeypatch.setattr(hashers, "pbkdf2", record)
     return states
 
