@@ -3,6 +3,7 @@
 import asyncio
 import json
 from time import monotonic
+from unittest.mock import AsyncMock
 
 import pytest
 from asgiref.sync import sync_to_async
@@ -305,6 +306,7 @@ def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
 
 async def test_each_unannounced_change_of_the_run_state_is_sent_once(cluster, monkeypatch):
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.02)
+    monkeypatch.setattr(FrameConsumer, "remind", AsyncMock())  # a poll may fall between a frame and its acknowledgement
     browser = socket()
     await subscribe(browser)
     for speed in (2, 3):
