@@ -58,7 +58,7 @@ def shared_plane(binaries, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def running_cluster(control_plane):
-    """The same with the scheduler, the controller manager and a fake kubelet."""
+    """`control_plane` with the scheduler, the controller manager and a fake kubelet."""
     control_plane.start_controllers()
     control_plane.start_scheduler()
     control_plane.start_kubelet()
