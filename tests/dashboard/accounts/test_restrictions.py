@@ -1,6 +1,7 @@
 """A restriction follows a cluster's data into branches, cases, metrics and sockets. See also test_routes.py."""
 
 import json
+from unittest.mock import AsyncMock
 
 import pytest
 from asgiref.sync import sync_to_async
@@ -9,6 +10,7 @@ from django.core.management import CommandError, call_command
 
 from config.asgi import application
 from dashboard.board import consumers
+from dashboard.board.frames.consumers import FrameConsumer
 from scheduler import services
 from scheduler.models import Case, Cluster, Job, Node
 from scheduler.models.mirror import Mirror
@@ -162,6 +164,7 @@ def test_an_existing_group_with_the_name_of_a_role_gains_nothing():
 @pytest.mark.django_db(transaction=True)
 async def test_sockets_follow_restrictions_and_mirrors(prod, member, outsider, monkeypatch):
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.05)
+    monkeypatch.setattr(FrameConsumer, "remind", AsyncMock())  # a poll may fall between a frame and its acknowledgement
 
     async def create_socket(user):
         headers = {"host": "localhost", "origin": "http://localhost"}
