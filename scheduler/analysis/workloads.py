@@ -139,7 +139,7 @@ class WorkloadSummary:
 
     @property
     def pending(self) -> list[Pod]:
-        return [pod for pod in self.pods if not pod.node_name]
+        return [pod for pod in self.pods if not pod.spec.node_name]
 
     @property
     def bound(self) -> int:
@@ -490,7 +490,7 @@ def _count_daemon_nodes(
     targets = _list_target_nodes([*summary.pods, *summary.stranded])
     if eligible is None and before is not None:
         targets |= _list_target_nodes(before.pods) & nodes.keys()
-    running = {pod.node_name for pod in placed}
+    running = {pod.spec.node_name for pod in placed if pod.spec.node_name}
     wanted = targets if eligible is None else {*eligible, *(running - nodes.keys())}
     reported = read_status_count(status_of(workload), "desiredNumberScheduled") if workload else 0
     tainted = targets.intersection(nodes).difference(wanted, state.node_timers.down_seqs)

@@ -154,7 +154,7 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
         """`always_missed` are the outcomes that are an omission even for a supplementary kind."""
         resources: dict[ListStatus, list[str]] = {}
         unchecked = []
-        for kind in LISTED_KINDS:
+        for kind in LISTED_KINDS if self.lists else ():
             status = self.lists.get(kind.resource, "read")
             if status == "read" or kind.is_sample or (status == "not-served" and kind.is_optional):
                 continue
