@@ -11,6 +11,8 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.kubelet import awaits_claim, awaits_volume
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDeployment, Workload
 from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.inert_kinds import INERT_KINDS
+from scheduler.engine.objects.kinds import is_custom_kind
 from scheduler.engine.objects.pods import is_active, is_stopping
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.objects.workloads import Deployment
@@ -163,14 +165,18 @@ def _has_first_failure(state: SimulationState, pod: Pod) -> bool:
     return queued is not None and queued.place == UNSCHEDULABLE and queued.entry.attempts == 1
 
 
-def queue_autoscalers(state: SimulationState) -> None:
-    """Queue a pass of each node autoscaler after a change or a failed attempt, if pods are waiting."""
+def queue_autoscalers(state: SimulationState, cause: object = None) -> None:
+    """Queue a pass of each node autoscaler after a change or a failed attempt, if pods are waiting.
+
+    `cause` is that event's payload. No autoscaler reads an inert or a custom kind.
+    """
     if state.owners is None:
         return
     autoscaling, pools = state.settings.get_autoscaling(), state.cluster.objects.get("NodePool")
     if not (pools or autoscaling.node_groups or autoscaling.mode == "detected") or autoscaling.mode == "off":
         return
-    if not len(state.queue):
+    kind = getattr(cause, "object_kind", "Pod") if len(state.queue) else None
+    if kind is None or kind in INERT_KINDS or is_custom_kind(kind):
         return
     for key, is_declared in ((KARPENTER, pools), (CLUSTER_AUTOSCALER, autoscaling.node_groups)):
         if (is_declared or autoscaling.mode == "detected") and key not in state.paused_autoscalers:

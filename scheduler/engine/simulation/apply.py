@@ -48,7 +48,7 @@ def apply(state: SimulationState, happening: events.EventPayload) -> None:
     _APPLY[type(happening)](state, happening)
     if type(happening) in _CHANGES:
         if state.owners is not None:
-            handlers.queue_autoscalers(state)
+            handlers.queue_autoscalers(state, happening)
         if state.node_timers.drains.blocked:
             state.node_timers.drains.plan_retries(state.now_us)
 
