@@ -41,36 +41,28 @@ from scheduler.selectors.run_losses import Losses, describe_losses
 
 
 class RunEnd(NamedTuple):
-    """`standing` says all of it, and the other fields have its parts. Names are in backticks.
+    """How things stand at the end of a run. Its texts have markup."""
 
-    `stranded` pods are bound to a node that is down or missing. `short` workloads lack ready pods, `unready` ones have
-    placed pods that are not Ready, `outdated` ones have old pods, and `evicted` ones lose pods over and over.
-    `refused` objects were not created. `cause` explains the Pending pods, or else several short workloads.
-    The clock can still skip `timer_us` to
-    the timer `timer_name`. `standing` tells of the workload that `changed` last. The Pending pods that are
-    `awaiting` have had no answer from the `awaited` schedulers. `has_answered` if each of those has made a cycle.
-    """
-
-    standing: str
+    standing: str  # says all of it; the other fields have its parts
     is_cut_short: bool
-    timer_us: int | None
-    timer_name: str
+    timer_us: int | None  # how far the clock can still skip
+    timer_name: str  # only a released field
     pending: tuple[ObjectKey, ...] = ()
-    stranded: tuple[ObjectKey, ...] = ()
-    short: tuple[ObjectKey, ...] = ()
-    unready: tuple[ObjectKey, ...] = ()
-    outdated: tuple[ObjectKey, ...] = ()
-    evicted: tuple[ObjectKey, ...] = ()
-    refused: tuple[ObjectKey, ...] = ()
+    stranded: tuple[ObjectKey, ...] = ()  # pods on a node that is down or missing
+    short: tuple[ObjectKey, ...] = ()  # workloads that lack ready pods
+    unready: tuple[ObjectKey, ...] = ()  # workloads with placed pods that are not Ready
+    outdated: tuple[ObjectKey, ...] = ()  # workloads with old pods
+    evicted: tuple[ObjectKey, ...] = ()  # workloads that lose pods over and over
+    refused: tuple[ObjectKey, ...] = ()  # objects that were not created
     drains: str = ""
-    cause: str = ""
+    cause: str = ""  # of the Pending pods, or else of several short workloads
     is_out_of_time: bool = False
-    changed: ObjectKey | None = None
-    lost_zone: str = ""
+    changed: ObjectKey | None = None  # the workload that changed last, which `standing` tells of
+    lost_zone: str = ""  # only a released field
     node_count: int = 0
-    awaiting: tuple[ObjectKey, ...] = ()
+    awaiting: tuple[ObjectKey, ...] = ()  # Pending pods that have had no answer from the `awaited` schedulers
     awaited: str = ""
-    has_answered: bool = False
+    has_answered: bool = False  # whether each of those has made a cycle
     is_short_otherwise: bool = False  # whether a workload without a Pending pod is short
     remarks: str = ""  # `standing` without its count of pods
     losses: Losses = Losses()

@@ -62,48 +62,36 @@ class Subject(Struct):
 
 
 class WorkloadResult(Subject):
-    """The outcome of a what-if analysis for one workload, named after its top-level owner.
+    """The outcome of a what-if analysis for one workload, named after its top-level owner."""
 
-    `before` and `after` count ready pods. `more_replicas` is a lower bound if `more_replicas_limit` is "search". If the
-    owner is not simulated, `controllers` has the workloads below it, each with a row of its own until `merge_by_owner`
-    joins them. `down_seconds` is set if it has no ready pod for a while: the time until a new one has a node, which
-    is 0 if only that pod's start remains. `breaks_budget`: until its pods are replaced, it is below its budget.
-    `within_budget`: it ends degraded, but within its budget. For a failure, `reason` is the cause as a phrase, and
-    `explanation` as sentences that workloads which fail alike share. `awaits_deletion`: a pod that stays on a lost
-    node holds up its replacement. `fewest_ready`: the owner's fewest ready pods during a release.
-    `more_replicas_ignore_volumes`: each would need new volumes, whose supply and attach limits were not counted.
-    `updated_in_place` counts the pods that OpenKruise updates without replacing them, or is 0 if the rollout fails.
-    `evicted_pods` counts those that an outage takes from a workload which recovers.
-    `health`, `stranded` and `is_desired_known` are as in its `WorkloadSummary` at the end. Results of 0.4.0 and
-    before have no `health`. `is_harmed`: it ends short of pods, and lacks more than without the change.
-    `pending` counts its pods without a node at the end.
-    """
-
-    before: int
+    before: int  # ready pods
     after: int
     desired: int
     status: Status = "unaffected"
     cause: str = ""
     recovery_seconds: int | None = None
-    more_replicas: int | None = None
+    more_replicas: int | None = None  # a lower bound if `more_replicas_limit` is "search"
     more_replicas_limit: str = ""
+    # The workloads below an owner that is not simulated. Each has a row of its own until `merge_by_owner` joins them.
     controllers: list[Subject] = []
     cause_parts: _Wording = UNSET
+    # Set if it has no ready pod for a while: the time until a new one has a node, or 0 if only its start remains.
     down_seconds: int | None = None
-    breaks_budget: bool = False
-    within_budget: bool = False
-    awaits_deletion: bool = False
-    reason: str = ""
-    explanation: str = ""
-    fewest_ready: int | None = None
-    more_replicas_ignore_volumes: bool = False
-    updated_in_place: int = 0
-    evicted_pods: int = 0
+    breaks_budget: bool = False  # whether it is below its budget until its pods are replaced
+    within_budget: bool = False  # whether it ends degraded, but within its budget
+    awaits_deletion: bool = False  # whether a pod that stays on a lost node holds up its replacement
+    reason: str = ""  # a failure's cause, as a phrase
+    explanation: str = ""  # the same as sentences, which workloads that fail alike share
+    fewest_ready: int | None = None  # the owner's fewest ready pods during a release
+    more_replicas_ignore_volumes: bool = False  # each needs new volumes, whose supply and limits were not counted
+    updated_in_place: int = 0  # the pods that OpenKruise updates without replacing them, or 0 if the rollout fails
+    evicted_pods: int = 0  # those that an outage takes from a workload which recovers
+    # These three are as in its `WorkloadSummary` at the end. Results of 0.4.0 and before have no `health`.
     health: Health | None = None
     stranded: int = 0
     is_desired_known: bool = True
-    is_harmed: bool = False
-    pending: int = 0
+    is_harmed: bool = False  # whether it ends short of pods, and lacks more than without the change
+    pending: int = 0  # its pods without a node at the end
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
