@@ -13,7 +13,7 @@ from dashboard.board.dock.node_edits import build_forced_drain, list_blocked_nod
 from dashboard.board.dock.nodes import present_nodes
 from dashboard.board.dock.schemas import Dock
 from dashboard.board.dock.selections import Selected, parse_selection
-from dashboard.board.dock.waiting import describe_wait, diagnose_wait
+from dashboard.board.dock.waiting import load_wait
 from dashboard.board.dock.workloads import present_workload
 from dashboard.board.edits.views import get_next_url
 from dashboard.board.stage.cycles import find_pod_cycle
@@ -63,15 +63,13 @@ def show_dock(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 
 def _explain_wait(request: HttpRequest, cluster: Cluster, dock: Dock) -> dict[str, Any]:
-    """In the pod's own dock, the first sentence becomes the heading."""
+    """Return the context of a waiting pod. In its own dock, the first sentence becomes the heading."""
     if dock.waiting is None or request.GET.get("hides_answers"):
         return {}
-    explain = diagnose_wait if take_wait(request) else describe_wait
-    wait, subject = explain(cluster, dock.waiting), f"`{dock.name}` "
-    if not dock.pod or not wait.text.startswith(subject):
+    wait, statement = load_wait(cluster, dock.waiting, is_diagnosed=take_wait(request))
+    if not dock.pod:
         return {"wait": wait, "reason": wait.text}
-    predicate, stop, reason = wait.text.removeprefix(subject).partition(". ")
-    return {"wait": wait, "predicate": predicate + stop, "reason": reason}
+    return {"wait": wait, "predicate": statement.predicate, "reason": statement.rest}
 
 
 def _locate_cycle(cluster: Cluster, dock: Dock) -> dict[str, Any]:

@@ -1,14 +1,14 @@
 """The dock of a workload, or of one of its pods."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from dashboard.board.dock.offers import decide_offers
 from dashboard.board.dock.schemas import Dock, DockList, DockRow
 from dashboard.board.dock.selections import find_summary
 from dashboard.board.dock.words import ABSENT, describe_requests, describe_unreadiness
 from dashboard.common.subset_labels import assign_colours
-from dashboard.workloads.presenters.page import write_heading
+from dashboard.workloads.presenters.page import write_predicate
 from scheduler.analysis.lives.ownership import read_version
 from scheduler.analysis.more_replicas import has_replicas
 from scheduler.analysis.pod_traits import find_old_versions
@@ -62,8 +62,6 @@ def present_workload(state: Simulation, key: ObjectKey, drawn_owner: ObjectKey |
         is_scheduled_here = has_matching_profile(state, pod) and not is_static(pod)
         dock.can_reschedule = bool(pod.node_name) and is_active(pod) and is_scheduled_here
         dock.deletion_risk = FORCED_DELETION_RISK if needs_forced_deletion(state, pod) else ""
-        if pod.is_terminating and never_stops(state, pod):
-            dock.facts.insert(0, strip_markup(explain_stuck_pods(state, [pod])))
     return dock
 
 
@@ -86,21 +84,36 @@ def _present_absent_pod(state: Simulation, key: ObjectKey, owner: ObjectKey | No
 def _present_single_pod(state: Simulation, pod: Pod) -> Dock:
     status = describe_unreadiness(state, pod) or "ready"
     place = f" on {pod.node_name}" if pod.node_name else ""
-    facts = ["Static pod" if is_static(pod) else "Pod", describe_requests(pod_requests(pod)) or "no requests"]
-    return Dock(pod.key, f"is **{status}**{place}.", get_key("Pod", pod), facts)
+    return Dock(pod.key, f"is **{status}**{place}.", get_key("Pod", pod), _list_pod_facts(state, pod))
+
+
+def _describe_stuck_pod(state: Simulation, pod: Pod) -> str:
+    return strip_markup(explain_stuck_pods(state, [pod])) if pod.is_terminating and never_stops(state, pod) else ""
+
+
+_POD_FACTS: dict[str, Callable[[Simulation, Pod], str]] = {
+    "stuck": _describe_stuck_pod,
+    "kind": lambda state, pod: "Static pod" if is_static(pod) else "Pod",
+    "requests": lambda state, pod: describe_requests(pod_requests(pod)) or "no requests",
+}
+
+
+def _list_pod_facts(state: Simulation, pod: Pod, omit: Collection[str] = ()) -> list[str]:
+    """Return the facts that a pod has. A dock names those that it omits, so that a new fact appears in each."""
+    return [text for name, describe in _POD_FACTS.items() if name not in omit and (text := describe(state, pod))]
 
 
 def _present_owner(state: Simulation, workload: WorkloadSummary, selected: Pod | None) -> Dock:
-    name = format_name(workload.key)
     pods = list(workload.pods)
     if selected and not is_active(selected):
         pods.append(selected)
     lists = _list_pods(state, workload, pods, selected.key if selected else "")
+    pod_facts = _list_pod_facts(state, selected, omit=("kind", "requests")) if selected else []  # the owner has those
     return Dock(
-        name,
-        write_heading(workload, []).removeprefix(f"`{name}` "),
+        format_name(workload.key),
+        write_predicate(workload),
         workload.key,
-        list(_list_facts(state, workload)),
+        [*pod_facts, *_list_facts(state, workload)],
         [listed for listed, _ in lists],
         subset_colours={listed.title: colour for listed, colour in lists},
         is_stored=workload.key in workload.members,

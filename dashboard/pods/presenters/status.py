@@ -50,6 +50,16 @@ class Last(NamedTuple):
     evidence: Evidence
 
 
+class Statement(NamedTuple):
+    """What is said of a pod. Both parts have markup."""
+
+    predicate: str  # its first sentence, after the pod's name; "" if `rest` says all
+    rest: str = ""
+
+    def format(self, pod: Pod) -> str:
+        return join_sentences(self.predicate and f"`{pod.key}` {self.predicate}", self.rest)
+
+
 def describe_status(simulation: Simulation, pod: Pod, last: Last | None, now_us: int) -> PodStatus:
     """Describe a pod's scheduling status. Call this inside `store.reading`.
 
@@ -57,7 +67,7 @@ def describe_status(simulation: Simulation, pod: Pod, last: Last | None, now_us:
     """
     name, queued = f"`{pod.key}`", simulation.queued(pod.key)
     if queued is not None:
-        return _describe_queued(simulation, name, queued, last, now_us)
+        return _describe_queued(simulation, queued, last, now_us)
     if pod.is_finished and last is not None and last.record.observation and last.record.observation.rejection:
         return PodStatus(last.evidence.told, "cross", [_describe_attempt(last, now_us)])
     if pod.is_finished:
@@ -67,11 +77,41 @@ def describe_status(simulation: Simulation, pod: Pod, last: Last | None, now_us:
         return _describe_terminating(simulation, name, pod)
     if pod.node_name:
         return _describe_bound(simulation, name, pod, last, now_us)
-    if not has_matching_profile(simulation, pod):
+    statement = explain_wait(simulation, pod, last)
+    if last is not None and not statement.predicate:  # another scheduler has rejected it
+        return PodStatus(statement.rest, "cross", [_describe_attempt(last, now_us)])
+    return PodStatus(statement.format(pod), "wait", [])
+
+
+def explain_wait(simulation: Simulation, pod: Pod, last: Last | None) -> Statement:
+    """Say what a Pending pod waits for. Call this inside `store.reading`."""
+    queued = simulation.queued(pod.key)
+    if queued is None:
+        if has_matching_profile(simulation, pod):
+            return Statement("is new and will be queued at the next event.")
         if last is not None and last.record.observation and last.record.outcome != "bound":
-            return PodStatus(last.evidence.told, "cross", [_describe_attempt(last, now_us)])
-        return PodStatus(f"{name} is Pending: {describe_other_scheduler(simulation, pod)}.", "wait", [])
-    return PodStatus(f"{name} is new and will be queued at the next event.", "wait", [])
+            return Statement("", last.evidence.told)
+        return Statement(f"is Pending: {describe_other_scheduler(simulation, pod)}.")
+    if queued.place == IN_FLIGHT:
+        is_open = last is not None and last.record.decision is None
+        return Statement("", last.evidence.told) if last and is_open else Statement("is being scheduled.")
+    if queued.entry.gating_plugin == "DynamicResources":
+        reason = check_claims_exist(simulation.cluster.peek_snapshot(), queued.pod).message
+        return Statement(f"is **waiting for a ResourceClaim**{reason and f': {reason}'}.")
+    if queued.place == GATED:
+        return Statement(f"is blocked by {_describe_gates(queued)}.")
+    if last is not None and last.record.decision is not None and last.record.outcome != "bound":
+        return _describe_retry(simulation, queued, last)
+    if queued.entry.attempts and last is None:
+        message = simulation.last_message(queued.key)
+        return Statement("is Pending.", f"Its last attempt is older than the kept history. {message}")
+    return Statement(
+        f"waits in {WORDS[_find_lane(queued)]} for its first attempt: {_describe_position(simulation, queued)}."
+    )
+
+
+def _find_lane(queued: QueuedPod) -> str:
+    return next(lane for lane, places in PLACES.items() if queued.place in places)
 
 
 def _describe_bound(simulation: Simulation, name: str, pod: Pod, last: Last | None, now_us: int) -> PodStatus:
@@ -108,35 +148,23 @@ def _describe_attempt(last: Last, now_us: int) -> str:
     return format_html("attempt {}, {} ago", last.record.attempt, render_age(now_us, last.record.popped_us))
 
 
-def _describe_queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | None, now_us: int) -> PodStatus:
+def _describe_queued(simulation: Simulation, queued: QueuedPod, last: Last | None, now_us: int) -> PodStatus:
     entry, facts = queued.entry, _list_facts(queued, last, now_us)
+    sentence = explain_wait(simulation, queued.pod, last).format(queued.pod)
     if queued.place == IN_FLIGHT:
-        is_open = last is not None and last.record.decision is None
-        return PodStatus(last.evidence.told if last and is_open else f"{name} is being scheduled.", "run", facts)
-    lane = next(lane for lane, places in PLACES.items() if queued.place in places)
+        return PodStatus(sentence, "run", facts)
     is_inferred = last is not None and last.record.observation is not None
-    where = f"{WORDS[lane]} (inferred)" if is_inferred else WORDS[lane]
+    where = WORDS[_find_lane(queued)] + " (inferred)" * is_inferred
     facts.append(format_html("in {}, queued {} ago", where, render_age(now_us, entry.timestamp_us)))
-    if entry.gating_plugin == "DynamicResources":
-        reason = check_claims_exist(simulation.cluster.peek_snapshot(), queued.pod).message
-        return PodStatus(f"{name} is **waiting for a ResourceClaim**{reason and f': {reason}'}.", "lock", facts)
-    if queued.place == GATED:
-        return PodStatus(f"{name} is blocked by {_describe_gates(queued)}.", "lock", facts)
+    if entry.gating_plugin == "DynamicResources" or queued.place == GATED:
+        return PodStatus(sentence, "lock", facts)
     facts += list_timers(simulation, queued, last, now_us)
     if queued.place == UNSCHEDULABLE:
         woken = describe_retry_events(
             simulation.settings, [*entry.unschedulable_plugins, *entry.pending_plugins], LISTED_EVENTS
         )
         facts.append(format_html('<span title="{}">retried on {}</span>', woken.whole, woken.short))
-    sign = "cross" if queued.place == UNSCHEDULABLE else "wait"
-    if last is not None and last.record.decision is not None and last.record.outcome != "bound":
-        return PodStatus(_describe_retry(simulation, name, queued, lane, last), sign, facts)
-    if entry.attempts and last is None:
-        message = simulation.last_message(queued.key)
-        return PodStatus(f"{name} is Pending. Its last attempt is older than the kept history. {message}", sign, facts)
-    return PodStatus(
-        f"{name} waits in {WORDS[lane]} for its first attempt: {_describe_position(simulation, queued)}.", "wait", facts
-    )
+    return PodStatus(sentence, "cross" if queued.place == UNSCHEDULABLE else "wait", facts)
 
 
 def list_timers(simulation: Simulation, queued: QueuedPod, last: Last | None, now_us: int) -> list[str]:
@@ -175,7 +203,7 @@ def _describe_position(simulation: Simulation, queued: QueuedPod) -> str:
     )
 
 
-def _describe_retry(simulation: Simulation, name: str, queued: QueuedPod, lane: str, last: Last) -> str:
+def _describe_retry(simulation: Simulation, queued: QueuedPod, last: Last) -> Statement:
     """Describe a queued pod that has had an attempt: what it is waiting for, and what still keeps it from a node."""
     why = last.evidence.cause
     failure = f"Attempt {last.record.attempt} failed."
@@ -183,19 +211,19 @@ def _describe_retry(simulation: Simulation, name: str, queued: QueuedPod, lane: 
     if leaving := [f"`{pod.key}`" for pod in list_awaited_pods(simulation, queued.pod)]:
         who = join_words(leaving) if len(leaving) < 4 else count(len(leaving), "pod")
         have = "has" if len(leaving) == 1 else "have"
-        return f"{name} is nominated to **`{node}`** and stays Pending until {who} {have} terminated."
+        return Statement(f"is nominated to **`{node}`** and stays Pending until {who} {have} terminated.")
     if queued.place == UNSCHEDULABLE:
         if why is None:
-            return last.evidence.told
-        return f"{name} is Pending. {_describe_obstacle(simulation, queued) or failure}"
+            return Statement("", last.evidence.told)
+        return Statement("is Pending.", _describe_obstacle(simulation, queued) or failure)
     now = (
         "its backoff ends"
-        if lane == "backoff"
+        if _find_lane(queued) == "backoff"
         else f"it reaches the front of the queue: {_describe_position(simulation, queued)}"
     )
-    nomination = f" It is nominated to `{node}` after preemption." if node else ""
+    nomination = f"It is nominated to `{node}` after preemption." if node else ""
     last_result = join_sentences(failure, _describe_obstacle(simulation, queued)) if why else last.evidence.told
-    return f"{name} will be retried when {now}.{nomination} {last_result}"
+    return Statement(f"will be retried when {now}.", join_sentences(nomination, last_result))
 
 
 def _describe_obstacle(simulation: Simulation, queued: QueuedPod) -> str:

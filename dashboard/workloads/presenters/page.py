@@ -24,8 +24,13 @@ def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str
     cause = _name_cause(workload, findings)
     if cause.startswith(subject := f"{format_key(workload.key)} "):
         cause = f"It {cause.removeprefix(subject)}"
+    return f"`{format_name(workload.key)}` {write_predicate(workload, cause)}"
+
+
+def write_predicate(workload: WorkloadSummary, cause: str = "") -> str:
+    """Return the heading after the workload's name."""
     deadline = "Its rollout has exceeded the progress deadline." if list_stalled_rollouts(workload) else ""
-    return join_sentences(f"`{format_name(workload.key)}` {_describe_state(workload)}.", cause, deadline)
+    return join_sentences(f"{_describe_state(workload)}.", cause, deadline)
 
 
 def _describe_state(workload: WorkloadSummary) -> str:

@@ -4,7 +4,9 @@ import re
 
 import pytest
 
+from dashboard.board.dock import workloads
 from scheduler import services
+from scheduler.engine.values.requests import compute_qos_class
 from tests.dashboard.board.dock.builders import WEB, ShownDock, an_hpa, an_owned_pod, create_settled, send_edit
 from tests.dashboard.roles import create_user, log_in
 from tests.engine.workload_world import a_united_deployment
@@ -173,3 +175,11 @@ def test_a_node_that_is_exactly_full_is_not_overcommitted(admin_client):
     create_settled(a_pod("whole", "4", "16Gi", nodeName="node-0"))
     text = ShownDock(admin_client, "node:node-0").text
     assert "node-0 has 1 pod, and 0 cpu free. 0 memory free" in text
+
+
+def test_a_new_fact_of_a_pod_is_in_the_dock_of_a_bare_an_owned_and_a_waiting_pod(admin_client, monkeypatch):
+    cluster = create_settled(a_deployment(1), a_pod("bare"), a_pod("waiting", cpu="99"))
+    monkeypatch.setitem(workloads._POD_FACTS, "qos", lambda state, pod: compute_qos_class(pod))
+    for name in cluster.pods.values_list("name", flat=True):
+        assert "Burstable" in ShownDock(admin_client, f"pod:default/{name}").text
+    assert "Burstable" not in ShownDock(admin_client, WEB).text
