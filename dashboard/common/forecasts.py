@@ -1,4 +1,4 @@
-"""Finds the forecast of a cluster's latest edit, for the status line."""
+"""Finds the forecast of a cluster's latest change, for the status line."""
 
 from dataclasses import dataclass
 from itertools import pairwise
@@ -9,27 +9,26 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
 from scheduler.services.forecasts import Forecast, has_reached_end, is_forecastable, list_edits_since, peek_forecast
-from scheduler.services.history import is_in_lineage
 from scheduler.services.requeued_pods import format_requeued_pods
 
 
 @dataclass
 class ForecastBar:
-    """The last `edits` of the `log`, at the virtual time `now_us`. `forecast` is None until it is computed."""
+    """The forecast of the latest change."""
 
     log: EditLog
     edits: list[Edit]
     now_us: int
-    forecast: Forecast | None
+    forecast: Forecast | None  # until it is computed
     failure: str = ""
     played_steps: int = 0
     is_new: bool = False  # whether this request has asked for the forecast
 
     @property
     def has_steps(self) -> bool:
-        """Whether a step has followed the edits, or has come between two of one command."""
-        parts = ((old, new) for old, new in pairwise(self.edits) if old.session and old.session == new.session)
-        return self.log.is_stepped or any(old.recorded_seq + 1 < new.first_seq for old, new in parts)
+        """Whether a step has followed the edits, or has come between two of the last command."""
+        parts = pairwise(self.log.latest_change.commands[-1])
+        return self.log.latest_change.has_steps or any(old.recorded_seq + 1 < new.first_seq for old, new in parts)
 
     @property
     def has_ended(self) -> bool:
@@ -46,13 +45,15 @@ class ForecastBar:
 
     @property
     def is_unplayed(self) -> bool:
-        return self.awaits_run and not self.log.is_stepped
+        return self.awaits_run and not self.log.latest_change.has_steps
 
     @property
     def requeued(self) -> str:
         """HTML that names the Pending pods which the edit has just woken, or ""."""
+        if self.log.latest_change.has_steps:
+            return ""
         edit = self.edits[-1]
-        return "" if self.log.is_stepped else format_requeued_pods(edit.cluster_id, edit.first_seq, edit.last_seq)
+        return format_requeued_pods(edit.cluster_id, edit.first_seq, edit.last_seq)
 
     @property
     def heading(self) -> str:
@@ -70,31 +71,17 @@ class ForecastBar:
 
 
 def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> ForecastBar | None:
-    """Return the forecast for the log's last edit, or for all from event `since` on. Nothing is simulated."""
-    if log.last is None:
+    """Return the forecast of the latest change, with any edits from event `since` on. Nothing is simulated.
+
+    Return None if only inert edits have followed `since`.
+    """
+    edits = [edit for edit in log.change_rows if edit.recorded_seq <= log.state_seq]
+    if not edits or since > edits[-1].last_seq:
         return None
-    edits = _list_whole_edits(cluster, log, since or _find_forecast_start(log))
-    if all(edit.is_inert for edit in edits) or not all(is_forecastable(cluster, edit) for edit in edits):
+    if 0 < since < edits[0].first_seq:
+        edits = list_edits_since(cluster, since, edits[-1].recorded_seq)
+    if not all(is_forecastable(cluster, edit) for edit in edits):
         return None
     now_us = store.read_time(cluster.pk, log.state_seq) or 0
     is_saved = edits[-1].forecast is not None  # until then the page asks, as only a writer's request saves it
     return ForecastBar(log, edits, now_us, peek_forecast(cluster, edits) if is_saved else None)
-
-
-def _list_whole_edits(cluster: Cluster, log: EditLog, since: int) -> list[Edit]:
-    if not log.rows or since < log.rows[0].first_seq:
-        return list_edits_since(cluster, since, log.state_seq)
-    lineage = store.lineage(cluster.pk, log.state_seq)
-    return [row for row in log.rows if row.first_seq >= since and is_in_lineage(lineage, row.recorded_seq)]
-
-
-def _find_forecast_start(log: EditLog) -> int:
-    """A command is forecast whole. An inert one has no forecast of its own, but keeps that of the one just before."""
-    first = log.edits[-1]
-    is_inert = first.is_inert
-    for earlier in reversed(log.edits[:-1]):
-        follows_inertly = is_inert and earlier.end_seq + 1 == first.first_seq
-        if earlier.number != first.number and not follows_inertly:
-            break
-        first, is_inert = earlier, is_inert and earlier.is_inert
-    return first.first_seq

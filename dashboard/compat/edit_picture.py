@@ -7,10 +7,11 @@ from heapq import nlargest
 from django.template.loader import render_to_string
 from msgspec import Struct
 
-from dashboard.board.picture.harm import load_harm
+from dashboard.compat.picture_harm import load_harm
 from dashboard.compat.zones import LineBuilder, NodeChange, NodeColumns, compare_nodes, measure_change
 from dashboard.cycles.rows.nodes import MAX_UNGROUPED, describe_nodes
 from scheduler import store
+from scheduler.compat.latest_edits import find_last_edit
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.fork import fork
@@ -18,7 +19,6 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.models import Cluster
 from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, arrange_groups, group_workloads
-from scheduler.selectors.edit_effects import find_last_edit
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.shared_launches import align_launches

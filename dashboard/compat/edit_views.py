@@ -9,11 +9,11 @@ from django.views.decorators.http import require_POST
 
 from dashboard.board.commands import NO_RUNNER
 from dashboard.board.edits.views import get_next_url
-from dashboard.board.status.presenters import present_forecast
 from dashboard.common.actions import form_view, require_write_access
 from dashboard.common.edits import render_undo_button
 from dashboard.common.links import find_surviving_url
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, show
+from dashboard.compat.forecast_waits import present_forecast
 from dashboard.compat.settling import announce_outcome, asks_to_settle, report_unsaved_run, settle_and_redirect
 from dashboard.compat.status_views import load_line, render_line
 from scheduler import execution, services

@@ -18,10 +18,11 @@ from dashboard.cycles.rows.nodes import (
 from dashboard.cycles.rows.scale import measure_scale
 from dashboard.cycles.rows.schemas import NodeRow
 from dashboard.cycles.schemas import RowsView
+from scheduler.compat.forecast_ends import compare_node_ends
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.what_if.forecast.node_ends import NodeEnd, compare_node_ends
+from scheduler.what_if.forecast.node_ends import NodeEnd
 from scheduler.what_if.forecast.pairs import RunPair
 
 _LEADING_ROWS = 7

@@ -4,18 +4,18 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from dashboard.board.picture.harm import Harm, load_harm
 from dashboard.board.picture.moments import load_moment, read_coloured_nodes
 from dashboard.board.picture.presenters import PLAYED_MEANINGS, BoardPicture, present_lists, render_workloads
 from dashboard.board.picture.workloads import build_workload_index
+from dashboard.compat.picture_harm import Harm, add_harm, load_harm
 from dashboard.compat.picture_notes import Notes, compare_runs, describe_room, judge_pending_pod
 from scheduler import store
 from scheduler.analysis.node_bricks import PictureNode, mark_changes
+from scheduler.compat.latest_edits import find_last_change, find_last_edit
 from scheduler.engine.simulation.fork import fork
 from scheduler.models import Cluster
 from scheduler.reports.harmed_workloads import group_workloads
 from scheduler.reports.picture.cluster import PictureOptions, choose_layout
-from scheduler.selectors.edit_effects import find_last_change, find_last_edit
 from scheduler.what_if.forecast.pairs import RunPair
 
 
@@ -26,7 +26,7 @@ def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> 
     if not hides_answers:
         if edit := find_last_edit(cluster, store.lineage(cluster.pk, seq)):
             nodes = _mark_last_change(cluster, seq, nodes)
-            picture.add_harm(load_harm(cluster, edit, seq))
+            add_harm(picture, load_harm(cluster, edit, seq))
         if _has_rows(nodes):
             with store.reading(cluster.pk, seq) as state:
                 notes = judge_pending_pod(state)
@@ -39,7 +39,7 @@ def present_forecast(cluster: Cluster, pair: RunPair) -> BoardPicture:
     """Return the end of the run after the edit that ends at the cluster's event."""
     end = fork(pair.edited.after)  # requests share the pair
     picture = BoardPicture(cluster.seq, title="Forecast: when the run ends")
-    picture.add_harm(Harm("forecast", group_workloads(pair.result.workloads)))
+    add_harm(picture, Harm("forecast", group_workloads(pair.result.workloads)))
     if not picture.harmed:
         picture.workloads = render_workloads(build_workload_index(end), when="at the end")
     nodes = _mark_last_change(cluster, cluster.seq, read_coloured_nodes(end))

@@ -6,6 +6,7 @@ from typing import NamedTuple
 from dashboard.cycles.rows.bars import describe_amount
 from dashboard.cycles.rows.verdicts import has_verdicts, judge_node
 from scheduler.analysis.node_bricks import PictureNode
+from scheduler.compat.forecast_ends import compare_node_ends
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import count, format_free, strip_markup
 from scheduler.engine.objects.nodes import is_down
@@ -15,7 +16,7 @@ from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.reports.picture.wording import STATE_WORDS
 from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.attempts import preview_attempt
-from scheduler.what_if.forecast.node_ends import NodeEnd, compare_node_ends, find_redrawn_owners
+from scheduler.what_if.forecast.node_ends import NodeEnd, find_redrawn_owners
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.wording import list_affected_owners
 

@@ -9,8 +9,8 @@ from django.urls import resolve
 
 from dashboard.board.status.schemas import StatusLine
 from dashboard.common.forecasts import ForecastBar
+from scheduler.compat.latest_edits import has_pair
 from scheduler.models import Cluster
-from scheduler.services.forecasts import has_pair
 
 _PARTS = {"edits/", "run.json", "bricks.json", "edit-picture.json"}
 _FORECAST_PARTS = {f"edits/forecast/{name}.json" for name in ("bricks", "lanes", "picture", "rows")}

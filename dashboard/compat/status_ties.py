@@ -2,8 +2,8 @@
 
 from django.urls import reverse
 
-from dashboard.board.status.schemas import StatusLine, Words
-from dashboard.board.status.ties import describe_tie_choice
+from dashboard.board.status.schemas import StatusLine
+from dashboard.compat.status_words import Words, describe_tie_choice
 from scheduler.models import Cluster
 
 
@@ -11,5 +11,6 @@ def add_tie_choice(line: StatusLine, cluster: Cluster) -> None:
     words = describe_tie_choice(line, cluster, Words(why_url=line.why_url))
     if words.shows_edit and line.state in ("step", "end"):
         line.sentence, line.note, line.shows_edit = words.sentence, words.note, True
+        line.title = ""
         since = line.log.edits[-1].first_seq
         line.compare_url = reverse("edit-compare", args=(cluster.name,), query={"since": since})

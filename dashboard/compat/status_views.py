@@ -5,7 +5,6 @@ from typing import cast, get_args
 
 from django.http import Http404, HttpRequest, HttpResponse
 
-from dashboard.board.edits.forecast_progress import ShortLimit, TooLongError, get_played_steps
 from dashboard.board.edits.views import get_next_url
 from dashboard.board.frames.forecasts import complete_forecast
 from dashboard.board.frames.presenters import FramePresenter, Occasion
@@ -14,6 +13,7 @@ from dashboard.board.status.schemas import PageKind, StatusLine, StatusPage
 from dashboard.board.steps import read_phase
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.common.views import cluster_view, get_edit_log, read_at_seq, read_number, show
+from dashboard.compat.forecast_waits import ShortLimit, TooLongError, get_played_steps
 from dashboard.compat.status_parts import answer_parts
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog

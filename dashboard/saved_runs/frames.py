@@ -54,6 +54,7 @@ class _SavedFramePresenter(FramePresenter):
     def __init__(self, extent: Extent, view: View, history: History, parts: _EventParts, *, has_cluster: bool) -> None:
         super().__init__(extent.cluster, view, Rights())
         self._first_seq, self._history, self._parts = extent.first_seq, history, parts
+        self.log = parts.log
         self.context = {"is_saved_run": True, "has_cluster": has_cluster}
 
     @cached_property
@@ -76,7 +77,7 @@ class _SavedFramePresenter(FramePresenter):
 
     @cached_property
     def _stage(self) -> StagePresenter:
-        return StagePresenter(self.cluster, self.view, self.snapshot, is_saved_run=True)
+        return StagePresenter(self.cluster, self.view, self.snapshot, is_saved_run=True, change=self.log.latest_change)
 
     def draw_picture(self) -> dict[str, Any] | None:
         pictures, is_hidden = self._parts.pictures, self.view.hides_answers

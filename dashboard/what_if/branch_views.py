@@ -19,12 +19,13 @@ from scheduler.engine.formatting import count, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
+from scheduler.selectors.edit_effects import read_effects
 from scheduler.selectors.edit_warnings import list_edit_warnings
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
 from scheduler.services.forecasts import is_forecastable, list_edits_since
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.settling import MAX_STEPS
-from scheduler.services.withholding import screen_job
+from scheduler.services.withholding import screen_job, screen_outcome
 from scheduler.what_if.comparison import awaits_controllers, compare_states, compare_with_settled
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.question import Question
@@ -73,7 +74,7 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         edits = [edit for edit in (*new.earlier, *new.edits) if is_related and edit.first_seq > old.state_seq]
         has_unlisted = is_related and new.total - old.total > len({edit.number for edit in edits})
         warnings = list_edit_warnings(cluster, seq, edits, old.state_seq + 1)
-        result = _compare_edited(before, after, edits, new, has_unlisted, warnings)
+        result = _compare_edited(cluster, before, after, edits, new, has_unlisted, warnings)
         names = _name_state(old, "" if is_same else base.name), _name_state(new, "" if is_same else cluster.name)
         context |= {
             "title": " → ".join(names),
@@ -99,6 +100,7 @@ def _name_state(log: EditLog, cluster: str) -> str:
 
 
 def _compare_edited(
+    cluster: Cluster,
     before: Simulation,
     after: Simulation,
     edits: list[ListedEdit],
@@ -106,15 +108,21 @@ def _compare_edited(
     has_unlisted: bool,
     warnings: list[str],
 ) -> Result:
-    """Keep what the edits' own runs found, which the two states do not show."""
-    outcomes = [edit.outcome for edit in edits]
+    """Compare the states, and keep what the edits' own runs and forecasts found, which the states do not show."""
+    outcomes, is_stepped, change = [edit.outcome for edit in edits], log.is_stepped, log.latest_change
+    if any(edit.first_seq == change.first_seq for edit in edits):
+        forecast = read_effects(cluster, log.change_rows[-1])
+        if forecast.first_seq == change.first_seq and forecast.has_ended(after.recorded_us, log.state_seq):
+            edits = [edit for edit in edits if edit.first_seq < change.first_seq]
+            outcomes[len(edits) :] = [screen_outcome(cluster, log.change_rows[-1])]
+            is_stepped = change.has_steps and log.state_seq > forecast.end_seq
     doubts = list(map(strip_markup, warnings))
     awaits_run = (has_unlisted or None in outcomes) and awaits_controllers(before, after)
     if has_unlisted:
         doubts += list_texts(judge_node_changes(before, after), Level.UNKNOWN)
     if deleted := tuple(key for edit in edits if edit.action == "Delete" and not edit.outcome for key in edit.keys):
         outcomes.insert(outcomes.index(None), EditOutcome("unknown", "", removed=deleted))
-    if log.is_stepped:
+    if is_stepped:
         outcomes.append(None)
     return compare_states(before, after, doubts=doubts, awaits_run=awaits_run, outcomes=outcomes)
 

@@ -17,8 +17,8 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
 from scheduler.services.forecasts import load_unsimulated
+from scheduler.services.remaining_steps import load_snapshot_facts
 from scheduler.services.settling import MAX_STEPS
-from scheduler.services.steps import load_snapshot_facts
 from scheduler.services.withholding import WITHHELD_OUTCOME, outcome_reads_values
 from scheduler.store.visibility import are_values_hidden, reveal_values
 from scheduler.what_if.edit_outcome import EditOutcome

@@ -46,10 +46,12 @@ def is_settled(simulation: Simulation, failures: Failures) -> bool:
     return failures.get_ending(simulation).is_reached(simulation)
 
 
-def format_idle_reason(simulation: Simulation) -> str:
+def format_idle_reason(simulation: Simulation, *, has_steps_left: bool = False) -> str:
     """Summarize the queues at the end of a run. A later reconcile may still change them."""
     summary, reconcile = _summarize_queues(simulation) or "no Pending pods", _describe_next_work(simulation)
-    return f"Simulation {'idle' if reconcile else 'finished'}: {summary}.{reconcile}"
+    if not (reconcile or has_steps_left):
+        return f"Simulation finished: {summary}."
+    return f"Simulation idle: {summary}.{reconcile or ' There are more steps to run.'}"
 
 
 def format_settled_reason(simulation: Simulation) -> str:

@@ -123,6 +123,13 @@ def preview_change(state: Simulation, failures: Failures, load_facts: LoadFacts)
     return wait_for_change(trial, failures, load_facts)
 
 
+def has_steps_left(state: Simulation, failures: Failures | None, load_facts: LoadFacts) -> bool:
+    """Return whether Run has anything to do, which may be to start the controllers. The state stays as it is."""
+    if not (failures.get_ending(state) if failures else Ending(state)).is_reached(state):
+        return True
+    return _may_need_controllers(state, load_facts) and bool(start_needed_controllers(fork(state), load_facts))
+
+
 def may_concern_controllers(events: Iterable[Event]) -> bool:
     """Return whether `start_needed_controllers` can decide otherwise after these events."""
     for event in events:
@@ -154,18 +161,13 @@ class ControllerStarter:
 
 def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[Event]:
     """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
-    if state.settings.controllers or state.can_schedule:
-        return []
-    needs_autoscaler = _awaits_autoscaler(state, load_facts)
-    has_deletions = has_incomplete_deletions(state)
-    has_leftovers = has_deletions or bool(state.node_timers.drains.blocked)
-    if not needs_autoscaler and not has_leftovers and not any(state.cluster.objects.get(kind) for kind in MANAGED):
+    if not _may_need_controllers(state, load_facts):
         return []
     facts = load_facts(state)
     held = _list_held(state, facts)
-    if needs_autoscaler:
+    if _awaits_autoscaler(state, load_facts):
         return _start_controllers(state, facts, held) + _wake_autoscalers(state)
-    if has_deletions or state.node_timers.down_seqs:  # a lost node changes its workloads' statuses at once
+    if has_incomplete_deletions(state) or state.node_timers.down_seqs:  # a lost node changes statuses at once
         return _start_controllers(state, facts, held)
     trial = fork(state)
     _start_controllers(trial, facts, [*held, *_list_unplaceable(state)])
@@ -178,6 +180,14 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
         if _has_visible_work(trial):
             return _start_controllers(state, facts, held)
     return []
+
+
+def _may_need_controllers(state: Simulation, load_facts: LoadFacts) -> bool:
+    if state.settings.controllers or state.can_schedule:
+        return False
+    if state.node_timers.drains.blocked or any(state.cluster.objects.get(kind) for kind in MANAGED):
+        return True
+    return has_incomplete_deletions(state) or _awaits_autoscaler(state, load_facts)
 
 
 def _has_visible_work(trial: Simulation) -> bool:

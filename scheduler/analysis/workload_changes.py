@@ -52,7 +52,7 @@ class WorkloadChange:
     def fails(self) -> bool:
         after = self.after
         stranded = {pod.key for pod in self.before.stranded} if not after.is_node_bound else set()
-        kept = sum(pod.key in stranded for pod in after.pods)  # the change has not touched them
+        kept = sum(pod.key in stranded for pod in after.pods) if stranded else 0  # the change has not touched them
         lacks_node = after.scheduled + kept < after.needed or bool(list_waiting(after) or after.lacking)
         return self.is_worse or (self.is_required and lacks_node)
 
@@ -65,6 +65,11 @@ class WorkloadChange:
     def is_harmed(self) -> bool:
         """Whether it ends short of pods because of the change."""
         return self.after.health.is_short and self.lacks_more
+
+    @property
+    def is_set_back(self) -> bool:
+        """Whether it is harmed, or more of its pods wait for a node, as in a rollout that is stuck."""
+        return len(list_waiting(self.after)) > len(list_waiting(self.before)) or self.is_harmed
 
     @property
     def is_worse(self) -> bool:

@@ -20,6 +20,9 @@ class Edit(models.Model):
     commands = OrderedJSONField(null=True, help_text="Each command's first event and options, to repeat the edit.")
     is_drain = models.BooleanField(default=False, help_text="A drain that evicts nothing has the events of a cordon.")
     is_inert = models.BooleanField(default=False, help_text="It changes only objects that no simulation reads.")
+    interrupts_run = models.BooleanField(
+        default=False, help_text="The cluster had steps left, so it has one result with the edit before it."
+    )
     outcome = OrderedJSONField(null=True, help_text="Result of the run, once it has ended.")
     forecast = OrderedJSONField(null=True, help_text="Outcome of the forecast, once a page has asked for it.")
     purpose = OrderedJSONField(null=True, help_text="What the edit was for, if Try made it.")

@@ -11,17 +11,20 @@ from msgspec.structs import replace
 from scheduler.analysis.health import format_replicas
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, count, format_name
+from scheduler.engine.formatting import age, count, format_name, strip_markup
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.reports.tables import Name
 from scheduler.what_if.fit_errors import describe_cause as describe_cause
 from scheduler.what_if.fit_errors import explain_fit_errors
+from scheduler.what_if.forecast.table import Rank, Row, Table
 from scheduler.what_if.result import WorkloadResult, list_harmed, merge_by_owner
+from scheduler.what_if.tense import Tense
 
 Fate = Literal["lacking", "pending", "other", "down", "short"]
-"""The first three end short of pods. The last two are whole again by the end."""
+"""The first three are harmed; `other` has mixed causes, or lacks no replica. The last two are whole by the end."""
 Moment = Literal["forecast", "running", "ended"]
 
+_RECOVERING: tuple[Fate, ...] = ("down", "short")
 _MAX_COLUMNS, _MAX_ROWS, _MAX_FOLDED, _MAX_SQUARES = 3, 7, 200, 8
 
 
@@ -50,51 +53,78 @@ class WorkloadGroup(Struct):
 
     @property
     def is_harmed(self) -> bool:
-        return self.fate not in ("down", "short")
+        return self.fate not in _RECOVERING
+
+
+class _Case(NamedTuple):
+    """One workload before it is grouped. `member.cause` is its own."""
+
+    fate: Fate
+    member: _GroupedWorkload
+    explanation: str = ""
 
 
 def group_workloads(workloads: Sequence[WorkloadResult]) -> list[WorkloadGroup]:
-    """Return the groups of the harmed workloads, then of those that recover. Return none if nothing is harmed."""
-    harmed = set(list_harmed(workloads))
-    if not harmed:
-        return []
-    by_cause = defaultdict[tuple[Fate, str], list[WorkloadResult]](list)
-    down, short = [], []
-    for row in merge_by_owner(workloads):
+    """Return the groups of a what-if's harmed workloads, then of those that recover, or none if nothing is harmed."""
+    harmed, cases = set(list_harmed(workloads)), []
+    for row in merge_by_owner(workloads) if harmed else ():
+        counts = row.after, row.desired, row.is_desired_known, row.pending
+        member = _GroupedWorkload(row.key, *counts, row.down_seconds or 0, "")
         if row.key in harmed:
-            by_cause["pending" if row.pending else "lacking", describe_cause(row)].append(row)
+            member.cause, explanation = describe_cause(row), explain_fit_errors(row.explanation) if row.reason else ""
+            cases.append(_Case("pending" if row.pending else "lacking", member, explanation))
         elif row.kind == "Pod" or row.is_short or row.status not in ("recovers", "updated"):
             continue
         elif row.down_seconds is not None and len(row.controllers) <= 1:
-            down.append(row)
+            cases.append(_Case("down", member))
         elif row.status == "recovers" and row.after <= row.before:
-            short.append(row)
-    ranked = sorted(by_cause.items(), key=lambda item: -len(item[1]))
+            cases.append(_Case("short", member))
+    return _group_cases(cases)
+
+
+def group_table(table: Table) -> list[WorkloadGroup]:
+    """Return the groups of a table's harmed workloads and bare pods, then of the workloads that recover."""
+    cases = []
+    for row in table.rows:
+        if fate := _choose_fate(row):
+            end = row.edited or WorkloadSummary(row.owner)
+            counts = end.ready, end.desired, end.is_desired_known, row.pending, row.down_seconds
+            member = _GroupedWorkload(row.owner, *counts, strip_markup(row.reason) if row.is_harmed else "")
+            cases.append(_Case(fate, member, row.explanation))
+    return _group_cases(cases)
+
+
+def _choose_fate(row: Row) -> Fate | None:
+    if row.rank is Rank.BLOCKED:
+        return None
+    if row.is_harmed:
+        return "pending" if row.pending else "lacking" if row.is_short else "other"
+    if row.is_interrupted:
+        return "down"
+    return "short" if row.recovers and row.owner[0] != "Pod" else None
+
+
+def _group_cases(cases: Sequence[_Case]) -> list[WorkloadGroup]:
+    by_cause = defaultdict[tuple[Fate, str, bool], list[_Case]](list)
+    for case in cases:
+        by_cause[case.fate, case.member.cause, case.fate == "pending" and case.member.key[0] == "Pod"].append(case)
+    recovering = [(fate, "", by_cause.pop((fate, "", False), [])) for fate in _RECOVERING]
+    ranked = sorted(((fate, cause, own) for (fate, cause, _), own in by_cause.items()), key=lambda one: -len(one[2]))
     if len(ranked) > _MAX_COLUMNS:
-        others = [row for _, rows in ranked[_MAX_COLUMNS - 1 :] for row in rows]
-        ranked[_MAX_COLUMNS - 1 :] = [(("other", ""), others)]
-    groups = [_build_group(fate, cause, rows) for (fate, cause), rows in ranked]
-    recovering = [_build_group("down", "", down), _build_group("short", "", short)]
-    return groups + [group for group in recovering if group.members]
+        ranked[_MAX_COLUMNS - 1 :] = [("other", "", [case for *_, own in ranked[_MAX_COLUMNS - 1 :] for case in own])]
+    return [_build_group(*group) for group in (*ranked, *recovering) if group[2]]
 
 
-def _build_group(fate: Fate, cause: str, rows: list[WorkloadResult]) -> WorkloadGroup:
-    members = []
-    for row in rows:
-        own_cause = describe_cause(row) if fate == "other" else ""
-        counts = row.after, row.desired, row.is_desired_known, row.pending
-        members.append(_GroupedWorkload(row.key, *counts, row.down_seconds or 0, own_cause))
+def _build_group(fate: Fate, cause: str, cases: list[_Case]) -> WorkloadGroup:
+    members = [replace(case.member, cause="") if cause else case.member for case in cases]
     members.sort(key=lambda member: (min(member.ready / max(member.desired, 1), 1), member.key[1:]))
-    return WorkloadGroup(fate, cause, members, _explain_cause(rows) if cause else "")
+    return WorkloadGroup(fate, cause, members, _explain_cause(cases) if cause else "")
 
 
-def _explain_cause(rows: list[WorkloadResult]) -> str:
-    first = rows[0]
-    if not (first.reason and first.explanation):
-        return ""
-    is_shared = all(row.explanation == first.explanation for row in rows)
-    text = explain_fit_errors(first.explanation)
-    return text if is_shared else f"For example, {format_name(first.key)}: {text}"
+def _explain_cause(cases: list[_Case]) -> str:
+    _, member, text = cases[0]
+    is_shared = all(case.explanation == text for case in cases)
+    return text if is_shared or not text else f"For example, {format_name(member.key)}: {text}"
 
 
 def recount_groups(
@@ -122,7 +152,9 @@ def recount_groups(
 def _name_group(group: WorkloadGroup, moment: Moment, *, is_first: bool) -> str:
     """Return a heading such as "7 workloads lack a pod". Before the end, it speaks of the end."""
     number, members = len(group.members), group.members
-    subject = count(number, "workload") if is_first else f"{number:,}"
+    are_pods = all(member.key[0] == "Pod" for member in members)
+    subject = count(number, "pod") if are_pods else count(number, "workload") if is_first else f"{number:,}"
+    tense = Tense.PRESENT if moment == "ended" else Tense.CONDITIONAL
     if group.fate == "down":
         if moment != "ended":
             return f"{subject} would go down, and come back"
@@ -130,15 +162,17 @@ def _name_group(group: WorkloadGroup, moment: Moment, *, is_first: bool) -> str:
     if group.fate == "short":
         verb = "would be" if moment != "ended" else "was" if number == 1 else "were"
         return f"{subject} more {verb} short for a while"
-    if moment == "running":
-        return f"{subject} would end {'with Pending pods' if group.fate == 'pending' else 'short of pods'}"
+    is_final = moment != "running"  # otherwise the members have their present counts
+    if group.fate == "other":
+        return f"{subject} {tense.inflect('be', number)} harmed"
+    if are_pods:
+        return f"{subject} {tense.inflect('be', number)} Pending"
     if group.fate == "pending":
-        verb = "would have" if moment == "forecast" else "has" if number == 1 else "have"
-        has_one = all(member.pending == 1 for member in members)
+        verb = "would have" if moment != "ended" else "has" if number == 1 else "have"
+        has_one = is_final and all(member.pending == 1 for member in members)
         return f"{subject} {verb} {'a Pending pod' if has_one else 'Pending pods'}"
-    verb = "would lack" if moment == "forecast" else "lacks" if number == 1 else "lack"
-    lacks_one = all(member.is_desired_known and member.desired - member.ready == 1 for member in members)
-    return f"{subject} {verb} {'a pod' if lacks_one else 'pods'}"
+    lacks_one = is_final and all(member.is_desired_known and member.desired - member.ready == 1 for member in members)
+    return f"{subject} {tense.inflect('lack', number)} {'a pod' if lacks_one else 'pods'}"
 
 
 class HarmRow(NamedTuple):
@@ -199,7 +233,7 @@ def _fold_rows(column: HarmColumn, label: str, rows: list[HarmRow]) -> None:
 
 
 def _explain_group(group: WorkloadGroup, moment: Moment) -> str:
-    if group.fate == "other":
+    if len({member.cause for member in group.members}) > 1:
         return "Their causes differ."
     if group.fate == "down" and all(member.down_seconds for member in group.members):
         return f"Every replica {'is' if moment == 'forecast' else 'was'} on a lost node."
@@ -211,6 +245,8 @@ def _build_row(group: WorkloadGroup, member: _GroupedWorkload, moment: Moment, s
     row = HarmRow(Name(format_name(member.key), member.key), member.key, kind, member.cause)
     if not group.is_harmed:
         return row._replace(figure=f"down {age(member.down_seconds * SECOND_US)}" if member.down_seconds else "")
+    if member.key[0] == "Pod" or not member.desired:  # it has no replicas to count
+        return row
     when = " now" if moment == "running" else ""
     figure = format_replicas(member.ready, member.desired, member.is_desired_known) + when
     if not member.is_desired_known:

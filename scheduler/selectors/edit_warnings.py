@@ -46,30 +46,38 @@ def load_workload_warnings(cluster: Cluster, log: EditLog, key: ObjectKey) -> li
 def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, str, EditOutcome]]:
     """Return each edit whose forecast has found more than Run shows, with the start of its warning.
 
-    This includes those that an edit in the past has carried. A later forecast of a workload replaces an earlier one.
+    This includes those that an edit in the past has carried. A later forecast of a workload or of the same edits
+    replaces an earlier one.
     """
     rows, lineage = Edit.objects.filter(cluster_id=cluster.pk), store.lineage(cluster.pk, seq)
     reruns = rows.filter(first_seq__gte=since, replaced_seq__isnull=False)
     entries = load_edits(cluster.pk, seq).carried if reruns.exists() else ()
     carried = {entry.first_seq for entry in entries if not entry.refusal}
-    latest = {}
+    latest: dict[object, tuple[Edit, EditOutcome]] = {}
     for row in rows.filter(forecast__isnull=False, outcome__isnull=True):
         if row.first_seq in carried or (row.first_seq >= since and is_in_lineage(lineage, row.first_seq)):
             outcome = screen_outcome(cluster, row)
             has_ended = row.recorded_seq < row.forecast.get("end_seq", 0) <= seq
             if has_ended and outcome.played_heading:
                 outcome = replace(outcome, heading=outcome.played_heading, details=outcome.played_details)
+            if row.forecast.get("is_joint"):
+                latest = {key: old for key, old in latest.items() if old[0].first_seq < row.forecast["first_seq"]}
             latest[outcome.workload or row.first_seq] = row, outcome
     return [
-        (row, f"Forecast of “{' '.join(filter(None, describe_edit(cluster, row)[:2]))}”", outcome)
+        (row, _name_forecast(cluster, row), outcome)
         for row, outcome in latest.values()
         if outcome.is_hidden and not _is_unblocked(cluster, seq, row, outcome)
     ]
 
 
+def _name_forecast(cluster: Cluster, row: Edit) -> str:
+    title = " ".join(filter(None, describe_edit(cluster, row)[:2]))
+    return f"Forecast of {'the edits up to ' if row.forecast.get('is_joint') else ''}“{title}”"
+
+
 def _is_unblocked(cluster: Cluster, seq: int, row: Edit, outcome: EditOutcome) -> bool:
     """Return whether the forecast was only that a budget blocks a drain, and no drain waits any more."""
-    if not row.is_drain or outcome.verdict != "fails" or outcome.doubted:
+    if not (row.is_drain or outcome.blocked_nodes) or outcome.verdict != "fails" or outcome.doubted:
         return False
     with store.reading(cluster.pk, seq) as state:
         return not state.node_timers.drains.blocked

@@ -11,6 +11,7 @@ from scheduler.selectors.history import History, Position
 from scheduler.services.edit_marks import EditMark, get_snapshot_seq, group_commands, load_edit_marks
 from scheduler.services.edit_wording import Change, describe_edit
 from scheduler.services.history import is_in_lineage
+from scheduler.services.latest_change import LatestChange, find_latest_change, select_kept
 from scheduler.services.reversals import Reversal, find_reversal
 from scheduler.services.withholding import screen_outcome
 from scheduler.store.clusters import load_edit_rows
@@ -74,24 +75,21 @@ class _CarriedEntry:
 
 @dataclass(frozen=True, slots=True)
 class EditLog:
-    """`edits` are the latest of `total`. `state_seq` is the event that made the state, which an undo does not.
-
-    `restorable` counts the edits that the latest event took back. `earlier` are the unlisted edits that have an
-    outcome; they are not described. `carried` are the edits of replaced runs, which have no numbers.
-    Restart goes to `start_seq`. `reversal` takes back what was just done in the edits menu.
-    `rows` are the stored rows of `edits`.
-    """
+    """The edits that one state has."""
 
     snapshot_seq: int
-    state_seq: int
-    edits: tuple[ListedEdit, ...] = ()
+    state_seq: int  # the event that made the state, which an undo does not
+    edits: tuple[ListedEdit, ...] = ()  # the latest of `total`
     total: int = 0
-    restorable: int = 0
-    earlier: tuple[ListedEdit, ...] = ()
-    carried: tuple[_CarriedEntry, ...] = ()
-    start_seq: int = 0
-    reversal: Reversal | None = None
-    rows: tuple[Edit, ...] = field(default=(), compare=False, repr=False)
+    restorable: int = 0  # the number of edits that the latest event took back
+    earlier: tuple[ListedEdit, ...] = ()  # the unlisted edits that have an outcome; they are not described
+    carried: tuple[_CarriedEntry, ...] = ()  # the edits of replaced runs, which have no numbers
+    start_seq: int = 0  # where Restart goes
+    reversal: Reversal | None = None  # takes back what was just done in the edits menu
+    rows: tuple[Edit, ...] = field(default=(), compare=False, repr=False)  # those of `edits`
+    latest_change: LatestChange = field(default_factory=LatestChange)
+    change_rows: tuple[Edit, ...] = field(default=(), compare=False, repr=False)  # those of `latest_change`
+    change_numbers: tuple[int, ...] = ()  # of its edits, one for each command
 
     @property
     def repeated(self) -> list[_CarriedEntry]:
@@ -139,6 +137,12 @@ class EditLog:
         return self.state_seq > (self.last.end_seq if self.last else self.snapshot_seq)
 
     @property
+    def change_commands(self) -> list[list[Edit]]:
+        """The `change_rows` of each command."""
+        rows = iter(self.change_rows)
+        return [[next(rows) for _ in command] for command in self.latest_change.commands]
+
+    @property
     def outcome(self) -> EditOutcome | None:
         """The last edit's outcome, if nothing has happened since."""
         return self.last.outcome if self.last and not self.is_stepped else None
@@ -164,7 +168,8 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
 def read_edits(cluster: Cluster, seq: int) -> EditLog:
     """Do `load_edits` for a caller that has the cluster's row, and not a view of its past."""
     if hasattr(cluster, "mirror"):
-        return EditLog(seq, seq, start_seq=get_snapshot_seq(cluster))
+        change = replace(find_latest_change(cluster, seq, ()), has_steps=False)
+        return EditLog(seq, seq, start_seq=get_snapshot_seq(cluster), latest_change=change)
     marks = load_edit_marks(cluster.pk)
     log = _list_edits(cluster, seq, marks)
     start_seq = log.snapshot_seq
@@ -173,13 +178,30 @@ def read_edits(cluster: Cluster, seq: int) -> EditLog:
     reversal = find_reversal(cluster)
     if reversal and seq != cluster.seq and (reversal.to_seq or seq != start_seq):
         reversal = None
-    return replace(log, start_seq=start_seq, reversal=reversal)
+    change = find_latest_change(cluster, seq, marks)
+    rows, numbers = _load_change_rows(cluster, log, change, marks)
+    return replace(
+        log, start_seq=start_seq, reversal=reversal, latest_change=change, change_rows=rows, change_numbers=numbers
+    )
+
+
+def _load_change_rows(
+    cluster: Cluster, log: EditLog, change: LatestChange, marks: list[EditMark]
+) -> tuple[tuple[Edit, ...], tuple[int, ...]]:
+    """Return the rows of a change, and the numbers of its commands."""
+    firsts = [part.first_seq for part in change.parts]
+    rows = {row.first_seq: row for row in log.rows}
+    numbers = {edit.first_seq: edit.number for edit in log.edits}
+    if unlisted := [first for first in firsts if first not in rows]:
+        rows |= {row.first_seq: row for row in load_edit_rows(cluster.pk, unlisted)}
+        numbers = number_edits(select_kept(marks, store.lineage(cluster.pk, log.state_seq)))
+    return tuple(rows[first] for first in firsts), tuple(numbers[command[0].first_seq] for command in change.commands)
 
 
 def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
     """Return the number and the row of the edit that begins at an event."""
     lineage = store.lineage(cluster.pk, first_seq)
-    marks = [mark for mark in load_edit_marks(cluster.pk) if is_in_lineage(lineage, mark.first_seq)]
+    marks = select_kept(load_edit_marks(cluster.pk), lineage)
     return _count_edits(marks), Edit.objects.get(cluster_id=cluster.pk, first_seq=first_seq)
 
 
@@ -197,7 +219,7 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
         return EditLog(snapshot, seq)
     cluster_id = cluster.pk
     lineage = store.lineage(cluster_id, seq)
-    kept = [mark for mark in marks if is_in_lineage(lineage, mark.first_seq)]
+    kept = select_kept(marks, lineage)
     if not kept and lineage[-1].after < seq:
         return EditLog(snapshot, seq)
     numbers, total = number_edits(kept), _count_edits(kept)

@@ -14,6 +14,7 @@ from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached, ProfileChanged
 from scheduler.models import Cluster
 from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
+from scheduler.services.latest_change import skip_inert_edits
 from scheduler.services.starts import find_start_seq
 from scheduler.store.cache import LRUCache
 from scheduler.store.log import find_run_end
@@ -110,6 +111,14 @@ class History:
         log = store.get_identity(self._cluster_id), tuple(self._ranges), tuple(self._marks)
         return _last_steps.get_or_create((*log, self.start, self.here, self._by_phase), self._read_last_step)
 
+    def find_last_effective_step(self) -> tuple[Position, Step] | None:
+        """Do `find_last_step`, but pass over inert edits that are steps of their own."""
+        behind = self.find_last_step()
+        if behind is None or behind[1].edit is None or behind[1].edit.after + 1 not in self._inert_seqs:
+            return behind
+        seq = skip_inert_edits(self._marks, self._ranges, self.here.seq)
+        return History(self._cluster, Position(seq), by_phase=self._by_phase, marks=self._marks).find_last_step()
+
     def _read_last_step(self) -> tuple[Position, Step]:
         window = _FIRST_WINDOW
         while True:
@@ -171,15 +180,14 @@ class History:
         is_complete = False  # whether the step ends with the current instant
         phase = ""  # of the open cycle
         paused_seq = 0  # where the open cycle last waited
-        inert_end = 0  # the last event of the latest inert edit, which is part of the step before it
+        inert_end = 0  # the last event of the inert edits after `events`; the step includes them without their events
         for entry in self._iterate_entries(after):
             if events and not phase and not isinstance(entry, Event) and entry.after + 1 in self._inert_seqs:
-                events += store.events_between(self._cluster_id, *entry)
                 inert_end = entry.last
                 continue
-            if events and (events[-1].seq == inert_end or _begins_step(entry, events[-1], is_complete)):
-                yield Step(Position(events[-1].seq), events)
-                events, is_complete = [], False
+            if events and (inert_end or _begins_step(entry, events[-1], is_complete)):
+                yield Step(Position(inert_end or events[-1].seq), events)
+                events, is_complete, inert_end = [], False, 0
             if not isinstance(entry, Event):
                 paused_seq = entry.last
                 yield Step(Position(entry.last), edit=entry)
@@ -200,7 +208,7 @@ class History:
             elif not phase and is_visible(entry):
                 is_complete = True
         if events:
-            yield Step(Position(events[-1].seq), events)
+            yield Step(Position(inert_end or events[-1].seq), events)
 
 
 class HistoryCursor(History):

@@ -1,4 +1,4 @@
-"""Finds the pods that disruption budgets or failed nodes keep, although the latest command tried to evict them."""
+"""Finds the pods that disruption budgets or failed nodes keep, although the latest change tried to evict them."""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -17,11 +17,11 @@ from scheduler.engine.state.nodes import list_blocked_pods
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.selectors.edit_effects import find_last_change
-from scheduler.services.history import is_in_lineage
+from scheduler.services.changed_fields import make_plain
+from scheduler.services.latest_change import find_latest_change
 from scheduler.services.refused_evictions import RefusedEvictions, is_latest_command, read_refused_evictions
-from scheduler.services.update_summaries import make_plain
 from scheduler.store.cache import LRUCache
+from scheduler.store.clusters import load_edit_rows
 from scheduler.store.visibility import reveal_values
 
 
@@ -52,7 +52,7 @@ def describe_refusal(cluster: Cluster, seq: int) -> str:
 
 
 def _explain_stuck_drain(cluster: Cluster, seq: int) -> str:
-    """Return a clause about the pods that stay Terminating on the nodes which the latest command drained, or ""."""
+    """Return a clause about the pods that stay Terminating on the nodes which the latest change drained, or ""."""
     with reveal_values(), store.reading(cluster.pk, seq) as state:
         pods = list_undrainable_pods(state)
         nodes = _select_drained_nodes(cluster, seq, pods) if pods else ()
@@ -60,13 +60,9 @@ def _explain_stuck_drain(cluster: Cluster, seq: int) -> str:
 
 
 def _select_drained_nodes(cluster: Cluster, seq: int, pods: list[Pod]) -> set[str]:
-    """Return those nodes of the pods that the latest command has drained."""
-    ranges = store.lineage(cluster.pk, seq)
-    edit_seq = find_last_change(cluster, ranges)
-    if edit_seq is None:
-        return set()
-    edits = Edit.objects.filter(cluster=cluster.pk, first_seq__range=(edit_seq, seq)).defer("commands", "forecast")
-    keys = {key for edit in edits if is_in_lineage(ranges, edit.first_seq) for key in _list_drained_keys(edit)}
+    """Return those nodes of the pods that the latest change has drained."""
+    edits = load_edit_rows(cluster.pk, [part.first_seq for part in find_latest_change(cluster, seq).parts])
+    keys = {key for edit in edits for key in _list_drained_keys(edit)}
     return {pod.node_name for pod in pods if f"Node//{pod.node_name}" in keys or f"Pod/{pod.key}" in keys}
 
 
@@ -98,7 +94,7 @@ def _describe_budgets(refusal: Refusal) -> str:
 
 
 def is_refusal_of(cluster: Cluster, edit: Edit) -> bool:
-    """Return whether a refusal belongs to the latest edit's command, and not to a later one that wrote nothing."""
+    """Return whether a refusal belongs to the edit's command, and not to a later one that wrote nothing."""
     refused = read_refused_evictions(cluster)
     return edit.is_drain or refused is None or (bool(edit.session) and edit.session == refused.session)
 
@@ -127,9 +123,9 @@ def _load_refusal(cluster: Cluster, seq: int, refused: RefusedEvictions | None) 
 
 
 def _select_new_drains(cluster: Cluster, seq: int, nodes: Iterable[str]) -> list[str]:
-    """Keep the nodes whose drain began with the latest edit or after it. A retry explains each block but the first."""
-    edit_seq = find_last_change(cluster, store.lineage(cluster.pk, seq))
-    if edit_seq is None:
+    """Keep the nodes whose drain began with the latest change or after it. A retry explains each later block."""
+    edit_seq = find_latest_change(cluster, seq).first_seq
+    if not edit_seq:
         return list(nodes)
     events = Event.objects.filter(build_lineage_filter(cluster.pk, seq, after=edit_seq - 1), cluster=cluster.pk)
     attempts = events.filter(kind__in=("DrainBlocked", "DrainRetried")).values_list("kind", "payload")

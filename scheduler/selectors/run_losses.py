@@ -1,4 +1,4 @@
-"""Says which pods a run has lost since its last edit. Its end state does not show them."""
+"""Says which pods a run has lost since its latest change. Its end state does not show them."""
 
 from typing import NamedTuple
 
@@ -8,9 +8,9 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, Event
-from scheduler.selectors.edits import load_edits
 from scheduler.selectors.lives import reading_lives
 from scheduler.services.actors import SCHEDULER_SUFFIX
+from scheduler.services.latest_change import find_latest_change
 
 
 class Losses(NamedTuple):
@@ -25,8 +25,8 @@ def describe_losses(cluster: Cluster, state: Simulation) -> Losses:
         departures = list_departures(lives.families.values(), state.seq)
     if not departures:
         return Losses()
-    log = load_edits(cluster.pk, state.seq)
-    since = log.undone_first.first_seq if log.undone_first else log.snapshot_seq
+    change = find_latest_change(cluster, state.seq)
+    since = state.seq if hasattr(cluster, "mirror") else change.first_seq or change.start_seq
     departures = [departure for departure in departures if departure.stretch.seq >= since]
     rows = Event.objects.filter(cluster=cluster.pk, seq__range=(since, state.seq), actor__endswith=SCHEDULER_SUFFIX)
     scheduler_seqs = set(rows.values_list("seq", flat=True))

@@ -37,7 +37,8 @@ from scheduler.selectors.step_wording import (
 )
 from scheduler.services.cycles import find_next_phase
 from scheduler.services.edit_wording import describe_edit
-from scheduler.services.steps import has_ended, load_snapshot_facts, recall_failures
+from scheduler.services.remaining_steps import load_snapshot_facts, recall_failures
+from scheduler.services.steps import has_ended
 from scheduler.store.cache import LRUCache
 
 _MAX_QUICK_ROWS = 200
@@ -143,7 +144,7 @@ def describe_steps(
     Pass the `history` at this position, with the same `by_phase`, if it is at hand.
     """
     history = history or History(cluster, position, by_phase=by_phase)
-    behind = history.find_last_step()
+    behind = history.find_last_effective_step()
     ahead = history.find_next_step()
     unpredicted = Outlook(_MIRROR if hasattr(cluster, "mirror") else "Step to see.")
     if not may_predict and behind is None and ahead is None:
@@ -155,7 +156,7 @@ def describe_steps(
         cycle, others = _describe_last(narrator, state, behind[1], phase) if behind else ("", "")
         if behind:
             others = join_sentences(others, describe_launches(cluster, history.run, behind[1].events))
-        if behind and behind[1].end != history.here and state.open_cycle is None:
+        if behind and behind[1].end.order > history.here.order and state.open_cycle is None:
             outlook = Outlook("Finish this step.")
         elif ahead is not None:
             outlook = _describe_recorded(narrator, state, ahead, phase, by_phase)

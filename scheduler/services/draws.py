@@ -3,6 +3,7 @@
 from scheduler.engine.events import Event
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services.commit import Committed, write
+from scheduler.services.latest_change import KEYED_DRAWS_SESSION
 
 
 def use_keyed_draws(cluster_id: int, actor: str = "") -> Committed:
@@ -13,4 +14,4 @@ def use_keyed_draws(cluster_id: int, actor: str = "") -> Committed:
             return []
         return simulation.change_settings(simulation.settings.switch_keyed_draws(on=True))
 
-    return write(cluster_id, decide, actor=actor)
+    return write(cluster_id, decide, actor=actor, session=KEYED_DRAWS_SESSION)

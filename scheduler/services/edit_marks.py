@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from itertools import groupby
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 from django.db import connection
@@ -58,17 +58,15 @@ def load_edit_marks(cluster_id: int) -> list[EditMark]:
         return list(map(EditMark._make, cursor.fetchall()))
 
 
-def group_commands(parts: Iterable[Edit | EditMark]) -> list[list[Edit | EditMark]]:
+_Part = TypeVar("_Part", bound=Edit | EditMark)
+
+
+def group_commands(parts: Iterable[_Part]) -> list[list[_Part]]:
     """Group the successive edits of one kubectl or Helm command. Any other edit is a command of its own."""
     return [list(own) for _, own in groupby(parts, lambda part: part.session or part.first_seq)]
 
 
-def load_edit_ranges(cluster_id: int) -> dict[int, int]:
-    """Map the first event of each edit, undone or not, to its `recorded_seq`."""
-    return {mark.first_seq: mark.recorded_seq for mark in load_edit_marks(cluster_id)}
-
-
-def is_applied_fix(cluster: Cluster, edit: Edit) -> bool:
+def is_applied_fix(cluster: Cluster, edit: Edit | EditMark) -> bool:
     """Return whether the edit is the fix or the answer that the branch was created to replay."""
     return bool(cluster.applied_fix) and edit.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1
 
@@ -80,6 +78,8 @@ def mark_edit(
     journal: _Journal = (),
     purpose: dict[str, Any] | None = None,
     session: str = "",
+    *,
+    interrupts_run: bool = False,
 ) -> None:
     """Record the events of a user's command as an edit, if they change an object or a setting.
 
@@ -95,9 +95,8 @@ def mark_edit(
         own.update(last_seq=last, end_seq=last, commands=joined, forecast=None, is_inert=is_inert and previous.is_inert)
         return
     details = {"is_drain": is_drain, "commands": commands, "purpose": purpose, "session": session}
-    Edit.objects.create(
-        cluster_id=cluster_id, first_seq=first, last_seq=last, end_seq=last, is_inert=is_inert, **details
-    )
+    details |= {"is_inert": is_inert, "interrupts_run": interrupts_run}
+    Edit.objects.create(cluster_id=cluster_id, first_seq=first, last_seq=last, end_seq=last, **details)
 
 
 def are_inert(events: Sequence[Event], cluster_id: int | None = None) -> bool:

@@ -99,12 +99,6 @@ def describe_command(cluster: Cluster, rows: Sequence[Edit]) -> Change:
     return _changes.get_or_create(key, lambda: describe_edits(cluster.pk, rows))
 
 
-def join_subject(action: str, subject: str) -> str:
-    """Put the subject in its place after the verb, as in "Scale `shop/web` from 6 to 8"."""
-    verb, separator, amounts = action.partition(" from ") if action.startswith(_SCALE) else (action, "", "")
-    return f"{verb} {subject}{separator}{amounts}" if subject else action
-
-
 def describe_carried_edit(title: str, refusal: str) -> str:
     return f"The edit “{title}” is skipped: {refusal}." if refusal else f"The edit “{title}” is repeated."
 

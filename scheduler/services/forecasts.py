@@ -17,40 +17,38 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.reports.harmed_workloads import WorkloadGroup, group_workloads
-from scheduler.services.edit_marks import is_applied_fix
+from scheduler.reports.harmed_workloads import WorkloadGroup, group_table
+from scheduler.services.edit_marks import group_commands, is_applied_fix
 from scheduler.services.history import is_in_lineage
-from scheduler.services.purposes import read_purpose
+from scheduler.services.purposes import list_targets, read_purpose
+from scheduler.services.remaining_steps import load_snapshot_facts
 from scheduler.services.reruns import list_skipped_edits, plan_later_edits
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.snapshot_analyses import recall_unsimulated
-from scheduler.services.steps import load_snapshot_facts
 from scheduler.store.cache import LRUCache
 from scheduler.store.replay import count_objects
 from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
+from scheduler.what_if.forecast.table import get_table
 from scheduler.what_if.forecast.wording import describe_forecast, list_affected_owners
 from scheduler.what_if.run import Progress
 
 
 class Forecast(NamedTuple):
-    """Run ends with event `end_seq` at `end_us`, which is None if that is unknown.
-
-    `skipped` names the later edits that no longer apply. It `is_undecided` if it leaves pods to the user's scheduler.
-    """
+    """What is kept of a forecast's two runs."""
 
     outcome: EditOutcome
     has_work: bool
-    end_us: int | None
+    end_us: int | None  # when Run ends, or None if that is unknown
     has_keyed_draws: bool
-    skipped: Sequence[str]
+    skipped: Sequence[str]  # the later edits that no longer apply
     is_drawable: bool
     affected: Sequence[ObjectKey]
-    end_seq: int = 0
+    end_seq: int = 0  # the event with which Run ends
     groups: Sequence[WorkloadGroup] = ()
-    is_undecided: bool = False
+    is_undecided: bool = False  # whether it leaves pods to the user's scheduler
 
 
 _MAX_SAVED_OWNERS = 60  # more than the lanes draw
@@ -82,11 +80,6 @@ def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
     return _forecasts.get(_build_key(cluster, edits))
 
 
-def has_pair(cluster: Cluster, edits: Sequence[Edit]) -> bool:
-    """Return whether `get_pair` would answer without simulating."""
-    return peek_pair(cluster, edits) is not None
-
-
 def peek_pair(cluster: Cluster, edits: Sequence[Edit]) -> RunPair | None:
     return _pairs.get(_build_key(cluster, edits))
 
@@ -102,13 +95,18 @@ def get_pair(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None 
     return _pairs.get_or_create(_build_key(cluster, edits), lambda: play_edits(cluster, edits, progress))
 
 
-def save_forecast(edit: Edit, forecast: Forecast) -> None:
-    """Keep the outcome with the edit, so that its doubts outlast Run. A masked one replaces no other."""
+def save_forecast(edit: Edit, forecast: Forecast, earlier: Sequence[Edit] = ()) -> None:
+    """Keep the outcome with the edit, so that its doubts outlast Run. A masked one replaces no other.
+
+    `earlier` are the other edits that the forecast covers.
+    """
     if edit.forecast is None or not are_values_hidden():
         with suppress(DatabaseError):  # the user still gets the answer
             stored = msgspec.to_builtins(forecast.outcome) | {"affected": forecast.affected[:_MAX_SAVED_OWNERS]}
             stored |= {"end_us": forecast.end_us, "end_seq": forecast.end_seq, "skipped": len(forecast.skipped)}
             stored["groups"] = msgspec.to_builtins(forecast.groups)
+            if earlier:
+                stored |= {"first_seq": earlier[0].first_seq, "is_joint": len(group_commands([*earlier, edit])) > 1}
             Edit.objects.filter(pk=edit.pk, last_seq=edit.last_seq).update(forecast=stored)
 
 
@@ -128,7 +126,7 @@ def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
         is_undecided=bool(pair.undecided),
         is_drawable=pair.has_outcome,
         affected=list_affected_owners(pair),
-        groups=group_workloads(pair.result.workloads) if pair.has_outcome else [],
+        groups=group_table(get_table(pair)) if pair.has_outcome else [],
         skipped=list_skipped_edits(last, (event for event in run.events if event.seq > last.last_seq)),
     )
 
@@ -149,7 +147,7 @@ def play_edits(
         before, history, shared = _mask_inputs(before, history, shared)
     by_seq = {event.seq: event for event in history}
     changes = [[by_seq[seq] for seq in range(edit.first_seq, edit.last_seq + 1)] for edit in edits]
-    purposes = [read_purpose(edit) for edit in edits]
+    fixed = read_purpose(edits[-1]).fixed
     planned = PlannedEdit(
         before,
         history,
@@ -158,10 +156,10 @@ def play_edits(
         changes=[event for change in changes for event in change],
         drains=[event for edit, change in zip(edits, changes, strict=True) if edit.is_drain for event in change],
         shared=shared,
-        targets={target.owner for purpose in purposes for target in purpose.targets},
-        fixed=[purposes[-1].fixed] if purposes[-1].fixed else [],
+        targets=list_targets(edits),
+        fixed=[fixed] if fixed else [],
     )
-    return forecast_edit(planned, MAX_STEPS, progress)
+    return forecast_edit(planned, MAX_STEPS, progress, group_commands(edits)[-1][0].first_seq)
 
 
 def _list_shared_events(edit: Edit, first: Event, before: Simulation, *, shares_later: bool) -> list[Event]:

@@ -15,7 +15,7 @@ from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.services.commit import Committed, write
-from scheduler.services.steps import load_snapshot_facts, recall_failures
+from scheduler.services.remaining_steps import load_snapshot_facts, recall_failures
 
 _MAX_STEPS = 1_000  # a guess at what a request can take in a few seconds
 

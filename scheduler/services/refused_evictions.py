@@ -7,6 +7,7 @@ from scheduler import store
 from scheduler.models import Cluster
 from scheduler.services.edit_marks import load_edit_marks
 from scheduler.services.history import is_in_lineage
+from scheduler.services.latest_change import list_effective_commands, select_kept
 from scheduler.services.notifications import publish
 
 _MAX_PODS = 250  # more than a node usually has
@@ -33,8 +34,8 @@ def is_latest_command(cluster_id: int, refused: RefusedEvictions, seq: int) -> b
     if seq < refused.first_seq:
         return False
     lineage = store.lineage(cluster_id, seq)
-    kept = (mark for mark in reversed(load_edit_marks(cluster_id)) if is_in_lineage(lineage, mark.first_seq))
-    last = next((mark for mark in kept if not mark.is_inert), None)  # the headline ignores those too
+    commands = list_effective_commands(select_kept(load_edit_marks(cluster_id), lineage))
+    last = commands[-1][-1] if commands else None
     has_no_reset = lineage[-1].after <= refused.first_seq
     if last and refused.session and last.session == refused.session:
         return has_no_reset or is_in_lineage(lineage, refused.first_seq)

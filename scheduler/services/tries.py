@@ -32,8 +32,8 @@ from scheduler.services.clusters import cluster_delete
 from scheduler.services.commit import write
 from scheduler.services.edit_marks import get_snapshot_seq, is_change
 from scheduler.services.purposes import Purpose
+from scheduler.services.remaining_steps import load_snapshot_facts
 from scheduler.services.reruns import edit_at
-from scheduler.services.steps import load_snapshot_facts
 from scheduler.store.visibility import reveal_values
 
 _NO_CHANGE = "There is nothing to change: the cluster is so already."

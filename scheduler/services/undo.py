@@ -1,6 +1,6 @@
 """Undoes actions: finds where the latest action begins in the log, describes it, and restores the state before it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice, pairwise, takewhile
 from typing import Any
@@ -286,7 +286,7 @@ def _is_same_move_batch(row: Event, earlier: Event) -> bool:
     return earlier.kind == "PodMoved" and (earlier.at_us, earlier.payload["cause"]) == (row.at_us, row.payload["cause"])
 
 
-def _describe_command(cluster_id: int, parts: list[Edit | EditMark]) -> str:
+def _describe_command(cluster_id: int, parts: Sequence[Edit | EditMark]) -> str:
     """Name a command of Helm, or one of several parts, as the edits menu does. Return "" for any other."""
     if len(parts) < 2 and not any(is_helm_session(part.session) for part in parts):
         return ""

@@ -18,6 +18,7 @@ from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.models.what_if import WhatIfJob
+from scheduler.services.changed_fields import make_plain
 from scheduler.services.fixes import build_fix_change, list_edited_keys
 from scheduler.services.purposes import Assumed, Purpose, Target
 from scheduler.services.tries import Outdated, TriedChange
@@ -64,13 +65,16 @@ def build_case_change(job: WhatIfJob, profile: str = "") -> TriedChange:
     with reveal_values(), store.reading(job.cluster_id, job.seq) as state:
         _check_masks(job, state, question, changes)
         title = _name_case(state, question, result, changes, profile) + (", with a fix" if fixes else "")
+        zone = _name_zone(state, changes) if question.kind == "outage" and not fixes else ""
         assumptions = tuple(dict.fromkeys(_list_assumptions(job, state, question, result)))
     verdict = "" if question.is_over_time else result.verdict  # that one is about all the compared profiles
     keys = [*list_edited_keys(fixes), *(step.key for step in changes if step.key[0])]
     shown = next((domain for domain in result.domains if domain.name == result.pictures.domain), result)
+    effects = _list_harmed(shown), len(shown.launches)
+    summary = f"Lost zone `{make_plain(zone)}`" if zone else ""
     return TriedChange(
         partial(apply_case, question=question, steps=steps),
-        Purpose(title, _list_targets(shown), verdict, assumptions, None, _list_harmed(shown), len(shown.launches)),
+        Purpose(title, _list_targets(shown), verdict, assumptions, None, *effects, summary),
         [(CONFIGURATION, "", "")] if question.kind == "profile" else keys,
         job.seq,
         is_drain=question.kind in ("drain", "scale-down"),

@@ -1,6 +1,6 @@
 """Judges the run that follows a user's edit, as a what-if analysis would."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 
@@ -25,7 +25,7 @@ from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.described import is_unmanaged
-from scheduler.engine.objects.pods import is_node_bound, uid_of
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
@@ -93,7 +93,7 @@ class EditAssessment(Assessment):
         super().__init__(baseline, run)
         changes = [event.happening for event in edit]
         self.stuck, self.writes = stuck, [change for change in changes if isinstance(change, _Write)]
-        self.edited = [get_written_key(change) for change in self.writes if not getattr(change, "cause", "")]
+        self.edited = list_written_keys(edit)
         nodes = {key for key in self.edited if key[0] == "Node"}
         self.added_nodes = [key[2] for key in sorted(nodes) if not run.before.cluster.get(*key)]
         updates = (event.happening for event in drains if isinstance(event.happening, ObjectUpdated))
@@ -107,13 +107,6 @@ class EditAssessment(Assessment):
         self.staying: dict[ObjectKey, str] = {}
         self.blocked_nodes: set[str] = set()
         self.stuck_pods: list[Pod] = []  # evicted, but their kubelets never confirm that they have stopped
-
-    def comes_with_node(self, key: ObjectKey) -> bool:
-        """Return whether the object is an added node, or its CSINode, ResourceSlice or one of its first pods."""
-        if self.run.before.cluster.get(*key):
-            return False
-        pod = self.run.after.pod("/".join(key[1:])) if key[0] == "Pod" else None
-        return is_node_bound(pod) if pod else key[0] in ("Node", "CSINode", "ResourceSlice")
 
     def note_changes(self) -> None:
         """Require the edited workloads to run, and excuse the deleted ones. Call this before the run goes on."""
@@ -290,6 +283,12 @@ def _explain_remaining(state: Simulation, eviction: PodEviction) -> str:
     """Return why a drain has left a pod on its node, or "". It may have tried to evict the pod, or to delete it."""
     denials = [explain_staying(state, eviction.pod, is_eviction=is_eviction) for is_eviction in (True, False)]
     return denials[0] or eviction.why or denials[1]
+
+
+def list_written_keys(edit: Iterable[Event]) -> list[ObjectKey]:
+    """Return the objects that the user wrote, without those that went in consequence."""
+    writes = [event.happening for event in edit if isinstance(event.happening, _Write)]
+    return [get_written_key(change) for change in writes if not getattr(change, "cause", "")]
 
 
 def get_written_key(change: _Write) -> ObjectKey:

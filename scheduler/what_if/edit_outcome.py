@@ -7,6 +7,7 @@ from scheduler.engine.formatting import join_sentences, list_some, name_objects
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.deleted_claims import DELETED_CLAIMS
 from scheduler.what_if.edit_assessment import EditAssessment
+from scheduler.what_if.fit_errors import capitalize_phrase
 from scheduler.what_if.releases.dips import REPLICAS_CUT
 from scheduler.what_if.result import (
     FAILING,
@@ -20,43 +21,36 @@ from scheduler.what_if.unchecked import LATENT_CODES
 
 
 class EditOutcome(Struct, frozen=True, omit_defaults=True):
-    """What came of an edit. `heading` has markup. `workload` is the edited one, if the edit changed exactly one.
-
-    `is_hidden` says that the resulting state looks better than this outcome, and `doubted` for which workloads.
-    A comparison also needs the workloads that were `failing`, `removed` on purpose, or `interrupted` for a while.
-    With `is_latent`, all that is hidden can be judged again from a later state.
-
-    A forecast says "would". Its `played_heading` and `played_details` say the same of a run that has ended, and are
-    empty in what an earlier release stored. `reason` is one short clause without markup, or "". `is_cut_short` says
-    that a run was too long to forecast. `harmed` are the workloads that end short of pods because of the edit.
-    `nodes_added` counts the autoscalers' nodes that it needs, and `pending` the failing workloads' pods without a node.
-    Disruption budgets block its drain of `blocked_nodes`.
-    """
+    """What came of an edit, or would come of it."""
 
     verdict: Verdict
-    heading: str
+    heading: str  # has markup; a forecast's says "would"
     details: str = ""
     not_checked: tuple[str, ...] = ()
-    workload: ObjectKey | None = None
-    is_hidden: bool = False
-    doubted: tuple[ObjectKey, ...] = ()
+    workload: ObjectKey | None = None  # the edited one, if the edit changed exactly one
+    is_hidden: bool = False  # whether the resulting state looks better than this outcome
+    doubted: tuple[ObjectKey, ...] = ()  # the workloads for which it does
     failing: tuple[ObjectKey, ...] = ()
-    removed: tuple[ObjectKey, ...] = ()
-    interrupted: tuple[ObjectKey, ...] = ()
-    is_latent: bool = False
-    played_heading: str = ""
+    removed: tuple[ObjectKey, ...] = ()  # on purpose
+    interrupted: tuple[ObjectKey, ...] = ()  # down for a while
+    is_latent: bool = False  # whether all that is hidden can be judged again from a later state
+    played_heading: str = ""  # of a forecast whose run has ended; empty in what an earlier release stored
     played_details: str = ""
-    reason: str = ""
-    is_cut_short: bool = False
-    harmed: tuple[ObjectKey, ...] = ()
-    nodes_added: int = 0
-    pending: int = 0
-    blocked_nodes: tuple[str, ...] = ()
+    reason: str = ""  # sentences that explain the heading; 0.7.0 and earlier stored a clause
+    is_cut_short: bool = False  # whether a run was too long to forecast
+    harmed: tuple[ObjectKey, ...] = ()  # the workloads that end short of pods because of the edit
+    nodes_added: int = 0  # the autoscalers' nodes that it needs
+    pending: int = 0  # the failing workloads' pods without a node
+    blocked_nodes: tuple[str, ...] = ()  # those whose drain a disruption budget blocks
     has_stuck_drain: bool = False  # pods stay Terminating on a drained node that is not ready
 
     @property
     def text(self) -> str:
         return join_sentences(self.heading, self.details)
+
+    @property
+    def explanation(self) -> str:
+        return self.reason if not self.reason or self.reason.endswith(".") else f"{capitalize_phrase(self.reason)}."
 
 
 def find_own_row(assessment: EditAssessment, result: Result) -> WorkloadResult | None:

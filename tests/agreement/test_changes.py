@@ -26,8 +26,9 @@ from tests.agreement.change_cases import (
     generate_case,
     generate_ruled_case,
 )
+from tests.agreement.change_results import EditSequence, commit_case
 from tests.agreement.known_changes import BREAKS, CLAIM, FORECAST_WORDS, HIGH, KNOWN, NODES, SHOP, WEB
-from tests.dashboard.board.edits.editing import import_objects
+from tests.dashboard.board.edits.editing import import_objects, read_log
 from tests.dashboard.board.edits.forecasting import check_forecast_counts, finish_run, forecast_last
 from tests.sampling import IS_FULL
 from tests.scheduler.assistant_client import Assistant
@@ -36,6 +37,7 @@ from tests.what_if.asking import read
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]
 SEEDS = range(int(os.environ.get("TEST_CHANGES", 550 if IS_FULL else 5)))
+SEQUENCE_SEEDS = range(int(os.environ.get("TEST_CHANGES", 120 if IS_FULL else 6)))
 
 
 def mark_applied(manifest):
@@ -63,7 +65,7 @@ class Answers:
         self.what_if, self.tried = self._ask_what_if(), self._try_changes()
         self.refusal = None
         try:
-            self._commit()
+            commit_case(cluster, case)
         except Invalid as error:
             self.refusal = error
             return
@@ -101,15 +103,6 @@ class Answers:
         rows = list(answer.rows)
         return answer.verdict, {row.item.name: row.item.status for row in rows[1:]}, rows[0].text
 
-    def _commit(self):
-        if self.case.action == "drain":
-            return services.nodes_drain(self.cluster.pk, [self.key[2]], ignore_budgets=False, requeues=False)
-        if self.case.action != "delete":
-            return services.objects_apply(self.cluster.pk, [self.case.manifest])
-        if self.key[0] == "Node":
-            return services.node_delete(self.cluster.pk, self.key[2], requeues=False)
-        return services.object_delete(self.cluster.pk, *self.key)
-
     def check_agreement(self):
         if self.refusal:
             assert "denied request" in self.refusal.message
@@ -126,10 +119,7 @@ class Answers:
         if "after the run's end" in forecast.text and self.what_if and self.what_if.verdict == "fails":
             assert forecast.verdict != "ok"
             return
-        # Compare misjudges the other cases, as the expected failures below show.
-        is_doubted = forecast.verdict == "fails" and "metrics are not simulated" in forecast.text
-        compare = self.compare if self.case.is_running and not is_doubted else None
-        for name, result in (("Compare", compare), ("what-if", None if is_open else self.what_if)):
+        for name, result in (("Compare", self.compare), ("what-if", None if is_open else self.what_if)):
             if result:
                 assert result.verdict == forecast.verdict, (name, result.summary, result.unknowns, forecast.text)
                 assert {row.name for row in result.workloads if row.status == "removed"} == removed, name
@@ -186,6 +176,48 @@ def test_a_change_under_a_policy_a_limit_or_an_autoscaler_gets_one_verdict(seed,
     Answers(generate_ruled_case(seed), tmp_path, admin_client).check_agreement()
 
 
+def start_sequence(seed, folder, client):
+    """Any twelve seeds in a row have both generators and both layouts, with one, two and three edits."""
+    case = (generate_case, generate_ruled_case)[seed // 6 % 2](1000 + seed)
+    sequence = EditSequence(case, seed, folder, client, is_large=seed % 2 == 0)
+    return sequence, sequence.make_edits(1 + seed % 3)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", SEQUENCE_SEEDS)
+def test_the_headline_and_the_list_name_the_same_harmed_workloads(seed, tmp_path, admin_client):
+    sequence, edits = start_sequence(seed, tmp_path, admin_client)
+    list(edits)
+    foreseen = sequence.check_harmed()
+    outcome = read_log(sequence.cluster).change_rows[-1].forecast if read_log(sequence.cluster).change_rows else None
+    finish_run(sequence.cluster)
+    harmed = sequence.check_harmed()
+    if sequence.case.is_running and outcome and not outcome.get("is_hidden") and None not in (foreseen, harmed):
+        assert harmed == foreseen
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("generate", "seed"), [(generate_case, 1065), (generate_ruled_case, 1014)])
+def test_a_bare_pod_and_an_updated_workload_that_was_short_already_stay_harmed(generate, seed, tmp_path, admin_client):
+    sequence = EditSequence(generate(seed), seed, tmp_path, admin_client, is_large=True)
+    list(sequence.make_edits(1))
+    foreseen = sequence.check_harmed()
+    finish_run(sequence.cluster)
+    assert len(foreseen) == 1
+    assert sequence.check_harmed() == foreseen
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", SEQUENCE_SEEDS)
+def test_an_inert_edit_changes_only_the_edits_menu_and_the_timeline(seed, tmp_path, admin_client):
+    sequence, edits = start_sequence(seed, tmp_path, admin_client)
+    sequence.check_inert_edit()
+    for _ in edits:
+        sequence.check_inert_edit()
+    finish_run(sequence.cluster)
+    sequence.check_inert_edit()
+
+
 def test_a_forecast_claims_no_copies_of_pods_that_a_controller_has_replaced(tmp_path, admin_client):
     forecast = Answers(generate_case(174), tmp_path, admin_client).forecast
     assert (forecast.verdict, forecast.heading) == ("ok", "1 pod of `default/other` would move to `a2`.")
@@ -200,19 +232,16 @@ def test_a_known_change_gets_the_right_verdict(name, tmp_path, admin_client):
     assert answers.forecast.verdict == verdict
     assert FORECAST_WORDS.get(name, words) in answers.forecast.text
     assert answers.compare.verdict == verdict
-    result = answers.what_if if answers.forecast.interrupted else answers.compare
-    assert words in " ".join([result.summary, *result.unknowns])
+    assert words in " ".join([answers.compare.summary, *answers.compare.unknowns])
 
 
 @pytest.mark.slow
-@pytest.mark.xfail(raises=AssertionError, reason="Compare knows only the downtime of settled edits")
 def test_compare_names_the_downtime_of_a_run(tmp_path, admin_client):
     compare = Answers(KNOWN["Recreate"][0], tmp_path, admin_client).compare
     assert list_interrupted(compare) == {("Deployment", "default", "web")}
 
 
 @pytest.mark.slow
-@pytest.mark.xfail(raises=AssertionError, reason="Compare takes over only the verdicts of settled edits")
 @pytest.mark.parametrize(
     ("generate", "seed"),
     [

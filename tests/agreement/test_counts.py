@@ -186,7 +186,7 @@ def test_equal_names_get_their_kind_and_older_harm_is_counted_apart(play):
     broken[-1]["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
     doors = play([*run_monitor("Prometheus", ZONES), *run_monitor("Alertmanager", ZONES), *broken])
     status = doors.read_status()
-    assert "3 workloads are short of pods, 2 of them by this edit." in status
+    assert "3 workloads are short of pods, 2 of them by this change." in status
     assert "Alertmanager default/main and Prometheus default/main" in status
     assert "Its pod is replaced only once it is confirmed gone" in doors.forecast.details
 

@@ -16,7 +16,7 @@ from scheduler.services.undo import undo
 from tests.agreement.drain_cases import CASES, DB, STUCK_DB, WAITING, build_node
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_late_frame, fetch_status, fetch_status_text
-from tests.dashboard.board.status.status_line import read_note, read_sentence
+from tests.dashboard.board.status.status_line import read_detail, read_note, read_sentence
 from tests.dashboard.kube.client import PODS, KubeClient
 from tests.dashboard.what_if.pages import PAGE, answer
 from tests.scheduler.admin.admin_page import run_action
@@ -205,7 +205,9 @@ def test_a_restart_is_not_said_to_spare_the_pods_of_a_lost_node(admin_client):
     create_shop(CASES["healthy"][0])
     send(admin_client, "lose", "node:a")
     send(admin_client, "restart-pods", "workload:Deployment/default/web")
-    assert "would be replaced" in read_sentence(fetch_status(admin_client, "shop"))
+    forecast = read_detail(fetch_status(admin_client, "shop"), "Edits 1 and 2")
+    assert "default/web would be down for a while" in forecast
+    assert "no longer" not in forecast
 
 
 @pytest.mark.slow

@@ -60,7 +60,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     find_field(page, "zone").fill("zz-last")
     save_in_drawer(page)
     expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
-    expect(page.locator("status-line")).to_contain_text("Add zz-new")
+    expect(page.locator("status-line")).to_contain_text("Added zz-new")
     expect(page.locator("#board-edit > summary")).to_be_focused()
 
     choose_on_board(page, "Add a pod")
@@ -146,5 +146,5 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
     save_in_drawer(page)
 
     assert elsewhere(lambda: Node.objects.get(name="node-1").taints) == "dedicated:NoSchedule"
-    expect(page.locator("[data-edited]", has_text="dedicated").first).to_be_visible()
+    expect(page.locator("[data-edited]:visible", has_text="dedicated").first).to_be_visible()
     visitor.complaints[:] = [text for text in visitor.complaints if not re.search("ERR_FAILED|503", text)]

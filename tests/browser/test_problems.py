@@ -46,4 +46,4 @@ def test_a_fix_on_the_demo_is_tried_undone_tried_again_and_run(visit, writer):
     visitor.open("/c/demo/problems/?q=disk-benchmark")
     click_and_load(page.locator(".remedy", has_text="ncordon").get_by_role("button", name="Try").first)
     elsewhere(finish_run, demo)
-    expect(line).to_contain_text("data/disk-benchmark is on a node.", timeout=30_000)
+    expect(line).to_contain_text("data/disk-benchmark went to nvme-c-01.", timeout=30_000)

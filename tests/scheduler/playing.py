@@ -22,7 +22,7 @@ from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.services.objects import save_objects
 from scheduler.services.pods import pods_clone, pods_requeue
 from scheduler.services.projection.rebuild import history
-from scheduler.services.steps import load_snapshot_facts
+from scheduler.services.remaining_steps import load_snapshot_facts
 from scheduler.services.workloads import workloads_scale
 from tests.scheduler.builders import a_node, a_pod
 

@@ -13,6 +13,7 @@ from scheduler.engine.objects import Node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
+from scheduler.services.changed_fields import make_plain
 from scheduler.services.purposes import Purpose
 from scheduler.services.tries import TriedChange
 from scheduler.what_if.case import apply_case
@@ -22,17 +23,18 @@ from scheduler.what_if.question import Question
 
 def build_drain(state: Simulation, selection: Selected) -> TriedChange:
     names = tuple(node.name for node in _require_nodes(state, selection))
-    return _build_eviction(names, f"Drain {_name_nodes(selection)}", ignore_budgets=False)
+    return _build_eviction(names, *_name_nodes(selection), ignore_budgets=False)
 
 
 def build_forced_drain(names: tuple[str, ...]) -> TriedChange:
-    subject = names[0] if len(names) == 1 else count(len(names), "node")
-    return _build_eviction(names, f"Drain {subject}, ignoring budgets", ignore_budgets=True)
+    name = names[0] if len(names) == 1 else count(len(names), "node")
+    subject = name if names[1:] else f"`{make_plain(name)}`"
+    return _build_eviction(names, name, subject, ignore_budgets=True)
 
 
 def list_blocked_nodes(cluster: Cluster, log: EditLog) -> tuple[str, ...]:
-    """Return the nodes on which, by its saved forecast, disruption budgets block the latest edit's drain."""
-    if log.last is None or not log.last.cordons:
+    """Return the nodes on which, by its saved forecast, disruption budgets block a drain of the latest change."""
+    if not any(edit.cordons for edit in log.edits if edit.number in log.change_numbers):
         return ()
     outcome = read_latest_result(cluster, log).outcome
     return outcome.blocked_nodes if outcome else ()
@@ -49,12 +51,16 @@ def build_loss(state: Simulation, selection: Selected) -> TriedChange:
     def lose_nodes(latest: Simulation, load_facts: LoadFacts) -> Sequence[Event]:
         return apply_case(latest, load_facts, question, record_outage(latest, question))
 
-    return TriedChange(lose_nodes, Purpose(f"Lose {_name_nodes(selection)}"))
+    name, subject = _name_nodes(selection)
+    return TriedChange(lose_nodes, Purpose(f"Lose {name}", summary=f"Lost {subject}"))
 
 
-def _build_eviction(names: tuple[str, ...], title: str, *, ignore_budgets: bool) -> TriedChange:
+def _build_eviction(names: tuple[str, ...], name: str, subject: str, *, ignore_budgets: bool) -> TriedChange:
+    remark = ", ignoring budgets" if ignore_budgets else ""
+    started, finished = f"Started a drain of {subject}{remark}", f"Drained {subject}{remark}"
+    purpose = Purpose(f"Drain {name}{remark}", summary=started, finished_summary=finished)
     drain = DrainNodes(names, ignore_budgets, AT_ONCE_IF_READY, requeues=False)
-    return TriedChange(lambda state, _: state.handle(drain), Purpose(title), is_drain=True)
+    return TriedChange(lambda state, _: state.handle(drain), purpose, is_drain=True)
 
 
 def _require_nodes(state: Simulation, selection: Selected) -> list[Node]:
@@ -63,5 +69,10 @@ def _require_nodes(state: Simulation, selection: Selected) -> list[Node]:
     raise Refused(f"{selection.noun.capitalize()} {selection.name} not found.")
 
 
-def _name_nodes(selection: Selected) -> str:
-    return f"pool {selection.name}" if selection.noun == "pool" else selection.name
+def _name_nodes(selection: Selected) -> tuple[str, str]:
+    """Return the selection's name for the edits menu, and for the headline."""
+    noun = "" if selection.noun == "node" else f"{selection.noun} "
+    return (
+        f"pool {selection.name}" if selection.noun == "pool" else selection.name,
+        f"{noun}`{make_plain(selection.name)}`",
+    )

@@ -36,7 +36,11 @@ def build_scaling(key: ObjectKey, replicas: int | None) -> TriedChange:
 
 
 def build_restart(key: ObjectKey) -> TriedChange:
-    return TriedChange(partial(_restart_pods, key), Purpose(f"Restart {format_name(key)}"))
+    name = format_name(key)
+    purpose = Purpose(
+        f"Restart {name}", summary=f"Started a restart of `{name}`", finished_summary=f"Restarted `{name}`"
+    )
+    return TriedChange(partial(_restart_pods, key), purpose)
 
 
 def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> TriedChange:
@@ -44,7 +48,8 @@ def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> Tried
     if key[0] != "Pod":
         raise Invalid("must be a pod", "selected")
     is_forced = shown is not None and (pod := shown.pod(format_name(key))) and needs_forced_deletion(shown, pod)
-    purpose = Purpose(f"Force-delete {format_name(key)}") if is_forced else Purpose()
+    name = format_name(key)
+    purpose = Purpose(f"Force-delete {name}", summary=f"Force-deleted `{name}`") if is_forced else Purpose()
     return TriedChange(lambda state, _: delete_objects(state, [key], 0, requeues=False), purpose)
 
 

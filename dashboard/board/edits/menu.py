@@ -1,6 +1,5 @@
 """Builds the top bar's menu of edits from stored data. Nothing is simulated."""
 
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import groupby
@@ -9,6 +8,7 @@ from typing import NamedTuple
 from dashboard.board.status.markers import Marker, list_markers
 from dashboard.lanes.presenters.axis import format_time
 from scheduler import store
+from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit
@@ -67,7 +67,8 @@ class EditMenu:
 
 
 def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
-    entries, results = _list_entries(cluster, log, log.edits) if log.edits else ([], [_Result()])
+    entries, results = _list_entries(cluster, log) if log.edits else ([], {})
+    latest = results.get(log.change_rows[-1].first_seq, _Result()) if log.change_rows else _Result()
     before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
     has_unlisted = bool(log.edits) and log.edits[0].number > 1
     is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or not has_unlisted)
@@ -79,7 +80,9 @@ def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
     listed_before_start = sum(entry.edit.first_seq <= log.start_seq for entry in entries)
     return EditMenu(
         entries,
-        markers=list_markers(results[-1].outcome, log, results[-1].skipped) if log.is_stepped or log.reversal else [],
+        markers=list_markers(latest.outcome, log, latest.skipped)
+        if log.latest_change.has_steps or log.reversal
+        else [],
         before_start=listed_before_start if is_start_listed else None,
         can_be_start=log.state_seq != log.start_seq or (log.is_changed and not is_start_chosen),
         reset_target=reset_target if log.is_changed else "",
@@ -106,8 +109,14 @@ def build_past_menu(cluster: Cluster, log: EditLog, latest: EditLog) -> EditMenu
 
 
 def read_latest_result(cluster: Cluster, log: EditLog) -> _Result:
-    """Return what the menu says of the last edit, which the log must have."""
-    return _list_entries(cluster, log, log.edits[-1:])[1][0]
+    """Return what the menu says of the latest change."""
+    if not log.change_rows:
+        return _Result()
+    row, seq = log.change_rows[-1], log.state_seq
+    played = (store.read_time(cluster.pk, seq) or 0, seq) if log.latest_change.has_steps else None
+    return (
+        _read_result(cluster, row, played) if is_in_lineage(store.lineage(cluster.pk, seq), row.end_seq) else _Result()
+    )
 
 
 def _join_commands(cluster: Cluster, log: EditLog, entries: list[_Entry], before_start: int) -> list[_Entry]:
@@ -141,42 +150,46 @@ def _is_imported(cluster: Cluster) -> bool:
     return cluster.snapshot_seq is not None
 
 
-def _list_entries(cluster: Cluster, log: EditLog, edits: Sequence[ListedEdit]) -> tuple[list[_Entry], list[_Result]]:
-    """`edits` are the last ones of the log."""
-    firsts = [edit.first_seq for edit in edits]
-    rows = log.rows[-len(edits) :]
+def _list_entries(cluster: Cluster, log: EditLog) -> tuple[list[_Entry], dict[int, _Result]]:
+    """Return the entries, and their results by the first event of their edits."""
     lineage = store.lineage(cluster.pk, log.state_seq)
-    # The last event at which each edit was the latest.
-    ends = [*(find_previous_seq(lineage, later) for later in firsts[1:]), log.state_seq]
-    times = store.read_times(cluster.pk, [*firsts, *ends])
-    removable = find_removable(rows, lineage, cluster.start_seqs)
-    entries, results = [], []
-    for edit, row, end_seq in zip(edits, rows, ends, strict=True):
+    ends, end_seq = {}, log.state_seq  # the last event at which each edit was the latest that is not inert
+    for edit in reversed(log.edits):
+        ends[edit.first_seq] = end_seq
+        end_seq = end_seq if edit.is_inert else find_previous_seq(lineage, edit.first_seq)
+    times = store.read_times(cluster.pk, [*ends, *ends.values()])
+    removable = find_removable(log.rows, lineage, cluster.start_seqs)
+    entries, results = [], {}
+    for edit, row in zip(log.edits, log.rows, strict=True):
+        end_seq = ends[edit.first_seq]
         played = (times[end_seq], end_seq) if end_seq > edit.end_seq else None
-        result = _read_result(cluster, edit, row, played) if is_in_lineage(lineage, edit.end_seq) else _Result()
+        result = _read_result(cluster, row, played) if is_in_lineage(lineage, row.end_seq) else _Result()
+        sentence = result.sentence
+        if sentence and (row.forecast or {}).get("is_joint"):
+            sentence = f"With the edits before it: {sentence}"
         time = format_time(times[edit.first_seq], cluster.start_us)
         undo = _describe_undo(log, edit, is_removable=edit.first_seq in removable)
-        entries.append(_Entry(edit, time, result.sentence, list_markers(result.outcome, None, result.skipped), *undo))
-        results.append(result)
+        entries.append(_Entry(edit, time, sentence, list_markers(result.outcome, None, result.skipped), *undo))
+        results[edit.first_seq] = result
     return entries, results
 
 
-def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played: tuple[int, int] | None) -> _Result:
+def _read_result(cluster: Cluster, row: Edit, played: tuple[int, int] | None) -> _Result:
     """`played` is the time and event that the run reached with the edit as the latest, or None without a step."""
-    if edit.outcome:
-        return _Result(edit.outcome, edit.outcome.heading)
-    if row.forecast is None:
+    if not row.outcome and row.forecast is None:
         return _Result()
     outcome = screen_outcome(cluster, row)
-    if outcome is WITHHELD_OUTCOME:
+    if row.outcome or outcome is WITHHELD_OUTCOME:
         return _Result(outcome, outcome.heading)
     if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
         return _Result(outcome, f"Forecast: {outcome.heading}")
     has_ended = played is not None and has_reached_end(row.forecast["end_us"], row.forecast.get("end_seq", 0), *played)
     sentence = outcome.played_heading if has_ended and outcome.played_heading else outcome.heading
-    if outcome.verdict == "unknown" and outcome.reason:
-        sentence = f"{sentence.removesuffix('.')}: {outcome.reason}."
-    return _Result(outcome, sentence, row.forecast["skipped"])
+    return _Result(
+        outcome,
+        join_sentences(sentence, outcome.explanation if outcome.verdict == "unknown" else ""),
+        row.forecast["skipped"],
+    )
 
 
 def _describe_undo(log: EditLog, edit: ListedEdit, *, is_removable: bool) -> tuple[str, str, str]:

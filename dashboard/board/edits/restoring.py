@@ -11,7 +11,7 @@ from scheduler.selectors.history import History, Position
 from scheduler.services.commit import check_writable
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_removal import remove_edit
-from scheduler.services.edit_wording import join_subject
+from scheduler.services.edit_wording import Change
 from scheduler.services.reversals import Reversal, apply_reversal, save_reversal, undo_reversibly
 from scheduler.services.undo import check_paused, undo_to
 
@@ -64,8 +64,7 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
         raise Refused("Nothing to undo.")
     steps = ", with the steps after it" if log.is_stepped else ""
     if scope == "only":
-        title = join_subject(edit.action, edit.subject)
-        text = f"“{title}” is undone{steps}."
+        text = f"“{Change(edit.action, edit.subject).title}” is undone{steps}."
         with write_atomically():
             head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
             save_reversal(cluster, Reversal(text, "Redo", head, cluster.seq))

@@ -5,6 +5,7 @@ from django.template.loader import render_to_string
 
 from dashboard.board.frames.forecasts import complete_forecast
 from dashboard.board.status.markers import list_markers
+from dashboard.board.status.titles import number_change
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.views import cluster_view, read_number
 from scheduler.models import Cluster
@@ -16,7 +17,7 @@ from scheduler.services.access import may_write
 
 @cluster_view
 def show_forecast(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Render the forecast of the edits from event `since` to event `until`, whatever has happened after them."""
+    """Render the forecast of the change that has the edits from event `since` to `until`, whatever has followed."""
     since, until = read_number(request, "since", 0), read_number(request, "until", 0)
     edit = Edit.objects.filter(cluster=cluster, first_seq__range=(since, until), end_seq__lte=cluster.seq).last()
     if edit is None:
@@ -27,5 +28,6 @@ def show_forecast(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         saved = cluster if edit.end_seq == cluster.seq else as_of(cluster, edit.end_seq)
         complete_forecast(saved, bar, can_write=may_write(request.user))
     markers = list_markers(bar.forecast.outcome, log, len(bar.forecast.skipped)) if bar and bar.forecast else []
-    context = {"cluster": cluster, "bar": bar, "markers": markers}
+    label = number_change(log, bar) if bar and bar.edits[0].first_seq < since else ""
+    context = {"cluster": cluster, "bar": bar, "markers": markers, "label": label}
     return HttpResponse(render_to_string("admin/forecast.html", context))

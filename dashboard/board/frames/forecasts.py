@@ -17,5 +17,5 @@ def complete_forecast(cluster: Cluster, bar: ForecastBar, *, can_write: bool, pr
         bar.failure = f"No forecast: {error}"
         return
     if can_write:
-        forecasts.save_forecast(edit, bar.forecast)
+        forecasts.save_forecast(edit, bar.forecast, bar.edits[:-1])
         edit.refresh_from_db(fields=["forecast"])

@@ -17,7 +17,6 @@ from dashboard.board.picture.presenters import present_picture
 from dashboard.board.presenters.state import FrameSnapshot, cluster_state, load_frame_snapshot
 from dashboard.board.stage.presenters import StagePresenter
 from dashboard.board.status.admin_line import render_admin_line
-from dashboard.board.status.commands import list_command_rows
 from dashboard.board.status.presenters import needs_steps, present_status
 from dashboard.board.status.schemas import StatusLine, StatusPage
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
@@ -124,15 +123,15 @@ class FramePresenter:
 
     @cached_property
     def _stage(self) -> StagePresenter:
-        return StagePresenter(self.cluster, self.view, self.snapshot)
+        return StagePresenter(self.cluster, self.view, self.snapshot, change=self.log.latest_change)
 
     def _get_staged_forecast(self) -> RunPair | None:
         return None if self._stage.explains_pod else self._pair
 
     def _load_result(self) -> Table | None:
-        if not self._stage.has_rows or self.line.state != "end":
+        if self.line.state != "end":
             return None
-        result = load_command_result(self.cluster, list_command_rows(self.log), self.log.state_seq)
+        result = load_command_result(self.cluster, self.log.change_rows, self.log.state_seq)
         return result.table if result else None
 
     def _draws_forecast(self) -> bool:
@@ -208,12 +207,16 @@ class FramePresenter:
         snapshot = self.snapshot
         frame.update({"lanes": snapshot.lanes, "step_rows": snapshot.step_rows})
         frame.update({"zones": snapshot.zones, "pod_counts": snapshot.pod_counts})
-        frame.update(self._stage.present(self._get_staged_forecast(), self._load_result()))
+        frame.update(self.present_stage())
         if not (frame["cycle"] or frame["step_rows"]):  # the stage explains something else than the last step
             frame["step_rows"] = load_step_rows(self.cluster, self.seq, None)
         frame["picture"] = self.draw_picture()
         frame["question"] = self.load_question()
         frame["answer_key"] = self.build_answer_key()
+
+    def present_stage(self) -> Any:
+        """Return the frame's `stage`, `cycle`, `preview`, `reconcile` and `verdicts`."""
+        return self._stage.present(self._get_staged_forecast(), self._load_result(), self.line.subject)
 
     def describe_cluster(self) -> dict[str, Any]:
         can_write = self.rights.change_cluster and not self._past
@@ -275,7 +278,13 @@ class FramePresenter:
         is_hidden = self.view.hides_answers
         hides_later = is_hidden and self._past is not None
         return load_timeline(
-            self.cluster, self.seq, self.view.opened, hides_later=hides_later, is_plain=is_hidden, loaded=self.log.rows
+            self.cluster,
+            self.seq,
+            self.view.opened,
+            hides_later=hides_later,
+            is_plain=is_hidden,
+            loaded=self.log.rows,
+            change=self.log.latest_change,
         )
 
     def _draw_forecast_lanes(self) -> object:
@@ -305,4 +314,5 @@ class FramePresenter:
             return msgspec.structs.asdict(load_forecast_picture(self.cluster, self.seq, pair))
         if not has_moment(self.cluster, self.seq) and self._postpone_slow_part():
             return None
-        return msgspec.structs.asdict(present_picture(self.cluster, self.seq, hides_answers=self.view.hides_answers))
+        picture = present_picture(self.cluster, self.seq, hides_answers=self.view.hides_answers, log=self.log)
+        return msgspec.structs.asdict(picture)

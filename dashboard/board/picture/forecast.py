@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from dashboard.board.picture.differences import render_differences
-from dashboard.board.picture.moments import load_moment, load_start
+from dashboard.board.picture.differences import render_table
+from dashboard.board.picture.moments import load_change_start, load_moment
 from dashboard.board.picture.presenters import BoardPicture, plan_end, present_lists
 from scheduler import store
 from scheduler.analysis.board_nodes import NodeReader
@@ -17,27 +17,28 @@ from scheduler.engine.values.requests import CPU
 from scheduler.models import Cluster
 from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.reports.picture.plan import Plan
-from scheduler.selectors.edit_effects import find_last_edit
+from scheduler.services.latest_change import find_latest_change
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.forecast.marks import NodeMarks, OwnedPod, mark_pods
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import get_table
+from scheduler.what_if.tense import Tense
 
 _CACHED_FORECASTS = 2  # of large clusters, as for their runs
 _forecasts: LRUCache[tuple[object, ...], BoardPicture] = LRUCache(_CACHED_FORECASTS, lambda drawn: len(drawn.nodes))
 
 
 def load_forecast_picture(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture:
-    """Draw it once for all viewers. `pair` is that of the edit which ends at event `seq`."""
+    """Draw it once for all viewers. `pair` is that of the latest change at event `seq`."""
     key = cluster.pk, cluster.created, pair.edited.source.seq, seq
     return _forecasts.get_or_create(key, lambda: _present_forecast(cluster, seq, pair))
 
 
 def _present_forecast(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture:
-    start = load_start(cluster, seq, find_last_edit(cluster, store.lineage(cluster.pk, seq)))
+    start = load_change_start(cluster, find_latest_change(cluster, seq), seq)
     moment = load_moment(cluster, seq, start.plan)
     picture = present_lists(seq, moment._replace(confined={}), when="now")
-    picture.moment, picture.harmed = "forecast", render_differences(pair)
+    picture.moment, picture.harmed = "forecast", render_table(get_table(pair), Tense.CONDITIONAL)
     nodes = mark_changes(start.before, moment.nodes, marks_pods=False, marks_trades=False)
     if get_table(pair).ends:
         with store.reading(cluster.pk, seq) as state:

@@ -15,16 +15,14 @@ from dashboard.common.subset_colours import find_subset_styles
 from scheduler import store
 from scheduler.analysis.bar_resource import choose_bar_resource, count_waiting
 from scheduler.analysis.board_nodes import NodeReader, Reading
-from scheduler.analysis.node_bricks import PictureNode, mark_changes
+from scheduler.analysis.node_bricks import MAX_GROWTH, PictureNode, mark_changes
 from scheduler.engine.objects import Pod
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU
 from scheduler.models import Cluster
-from scheduler.models.edit import Edit
 from scheduler.reports.picture.plan import Plan, fits_cards
-from scheduler.selectors.edit_effects import find_last_change
-from scheduler.selectors.run_start import find_run_start
+from scheduler.services.latest_change import LatestChange
 from scheduler.store.cache import LRUCache
 
 _CACHED_MOMENTS = 6  # of large clusters, as for the board's state
@@ -39,7 +37,7 @@ class ClusterMoment(NamedTuple):
 
 
 class Start(NamedTuple):
-    """What holds for a whole run. `before` has the nodes before its edit, or else at its start."""
+    """What holds for a whole run. `before` has the nodes before its change, or else at its start."""
 
     plan: Plan
     before: list[PictureNode]
@@ -55,6 +53,7 @@ _moments: LRUCache[_Key, tuple[_Key, ClusterMoment]] = LRUCache(
     _CACHED_MOMENTS, lambda kept: _count_objects(kept[1].nodes)
 )
 _starts: LRUCache[_Key, Start] = LRUCache(_CACHED_MOMENTS, lambda start: _count_objects(start.before))
+_node_counts: LRUCache[_Key, int] = LRUCache(64)
 _readings: LRUCache[int | None, Reading] = LRUCache(
     _CACHED_READINGS, lambda reading: _PODS_PER_NODE * len(reading.nodes)
 )
@@ -98,19 +97,33 @@ def load_moment(cluster: Cluster, seq: int, plan: Plan | None = None) -> Cluster
     return moment
 
 
-def load_start(cluster: Cluster, seq: int, edit: Edit | None) -> Start:
-    """Return the start of the run that event `seq` is in, after its latest `edit`. A mirror has no runs."""
+def load_change_start(cluster: Cluster, change: LatestChange, seq: int) -> Start:
+    """Return the start of the run that event `seq` is in, after its latest `change`. A mirror has no runs."""
     if hasattr(cluster, "mirror"):
-        return _read_start(cluster, seq, None)
-    first_seq = find_run_start(cluster, seq).last_seq
-    key = cluster.pk, cluster.created, first_seq, edit and (edit.is_inert, edit.session)
-    return _starts.get_or_create(key, lambda: _read_start(cluster, first_seq, edit))
+        return _read_start(cluster, seq, 0)
+    layout_seq = choose_layout_seq(cluster, change)
+    key = cluster.pk, cluster.created, layout_seq, change.first_seq
+    return _starts.get_or_create(key, lambda: _read_start(cluster, layout_seq, change.first_seq))
 
 
-def _read_start(cluster: Cluster, seq: int, edit: Edit | None) -> Start:
-    change_seq = find_last_change(cluster, store.lineage(cluster.pk, seq)) if edit else None
-    if change_seq and change_seq <= store.pruned_seq(cluster.pk):
-        change_seq = None
+def choose_layout_seq(cluster: Cluster, change: LatestChange) -> int:
+    """Return the event whose nodes decide the layout: the run's start, unless later edits have multiplied them."""
+    if change.last_seq == change.start_seq:
+        return change.start_seq
+
+    def count_nodes(seq: int) -> int:
+        with store.reading(cluster.pk, seq) as state:
+            return len(list_nodes(state))
+
+    first, last = (
+        _node_counts.get_or_create((cluster.pk, cluster.created, seq), partial(count_nodes, seq))
+        for seq in (change.start_seq, change.last_seq)
+    )
+    return change.last_seq if last > MAX_GROWTH * first else change.start_seq
+
+
+def _read_start(cluster: Cluster, seq: int, first_seq: int) -> Start:
+    change_seq = first_seq if first_seq > store.pruned_seq(cluster.pk) else 0
 
     def read_joined(state: SimulationState) -> list[PictureNode]:
         return [

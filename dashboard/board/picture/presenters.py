@@ -1,25 +1,27 @@
-"""Builds the board's picture at an event. Its marks compare it with the cluster before the latest edit."""
+"""Builds the board's picture at an event. Its marks compare it with the cluster before the latest change."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
 
-import msgspec
 from msgspec import Struct
 
-from dashboard.board.picture.harm import Harm, load_harm
-from dashboard.board.picture.moments import ClusterMoment, Start, load_moment, load_start
-from dashboard.board.picture.workloads import WorkloadIndex
+from dashboard.board.picture.differences import render_groups, render_table
+from dashboard.board.picture.moments import ClusterMoment, Start, load_change_start, load_moment
+from dashboard.board.picture.workloads import WorkloadIndex, recall_summaries
 from dashboard.cycles.rows.nodes import describe_nodes
 from scheduler import store
 from scheduler.analysis.node_bricks import PictureNode, mark_changes
-from scheduler.analysis.settling import Ending
 from scheduler.models import Cluster
-from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, arrange_groups
+from scheduler.reports.harmed_workloads import recount_groups
 from scheduler.reports.picture.cluster import PictureOptions, draw_cluster
 from scheduler.reports.picture.fragments import recall_line, render_line
 from scheduler.reports.picture.plan import Plan, fits_cards
 from scheduler.reports.picture.wording import name_zone
-from scheduler.selectors.edit_effects import find_last_edit
+from scheduler.selectors.command_results import load_command_result
+from scheduler.selectors.edit_effects import read_effects
+from scheduler.selectors.edits import EditLog, load_edits
+from scheduler.services.remaining_steps import has_run_ended
+from scheduler.what_if.tense import Tense
 
 PLAYED_MEANINGS = {
     "arrives": "arrived since the edit",
@@ -54,21 +56,17 @@ class BoardPicture(Struct):
         self.nodes = [[line] for line in map(str.strip, drawn.html.split("\n")) if line]
         self.legend = drawn.legend.strip()  # a plain str
 
-    def add_harm(self, harm: Harm) -> None:
-        self.moment = harm.moment
-        self.is_awaited = harm.is_awaited
-        if harm.groups:
-            self.harmed = _render_harm(msgspec.json.encode(harm.groups), harm.moment)
 
-
-def present_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> BoardPicture:
-    """Return the cluster at event `seq`. With `hides_answers`, it has nothing of an edit's effect on pods."""
-    edit = find_last_edit(cluster, store.lineage(cluster.pk, seq))
-    start = load_start(cluster, seq, edit)
+def present_picture(
+    cluster: Cluster, seq: int, *, hides_answers: bool = False, log: EditLog | None = None
+) -> BoardPicture:
+    """Return the cluster at event `seq`, whose edits are `log`. With `hides_answers`, it omits their effect on pods."""
+    log = log or load_edits(cluster.pk, seq)
+    start = load_change_start(cluster, log.latest_change, seq)
     moment = load_moment(cluster, seq, start.plan)
     picture, nodes = present_lists(seq, moment), moment.nodes
-    if edit and not hides_answers:
-        picture.add_harm(load_harm(cluster, edit, seq))
+    if log.change_rows and not hides_answers:
+        _add_result(picture, cluster, log)
     marked = mark_changes(start.before, nodes, marks_pods=start.is_edited and not hides_answers, marks_trades=False)
     has_gaps = len(marked) > len(nodes) and not start.is_edited
     plan = start.plan
@@ -77,6 +75,20 @@ def present_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) 
         plan = plan_end(start, marked)
     picture.add_nodes(marked, PictureOptions(is_board=True, meanings=PLAYED_MEANINGS, plan=plan))
     return picture
+
+
+def _add_result(picture: BoardPicture, cluster: Cluster, log: EditLog) -> None:
+    """List the latest change's table if its run has ended, and until then the harm that its forecast has found."""
+    edit, seq = log.change_rows[-1], picture.seq
+    has_ended = _has_ended(cluster, seq)
+    picture.moment = "ended" if has_ended else "running"
+    picture.is_awaited = not edit.outcome and "groups" not in (edit.forecast or ())
+    if has_ended and (result := load_command_result(cluster, log.change_rows, log.state_seq)):
+        picture.harmed = render_table(result.table, Tense.PAST)
+    elif groups := read_effects(cluster, edit).groups:
+        with store.reading(cluster.pk, seq) as state:
+            groups = recount_groups(groups, recall_summaries(cluster, state), has_ended=has_ended)
+        picture.harmed = render_groups(groups, "ended" if has_ended else "running")
 
 
 def present_lists(seq: int, moment: ClusterMoment, when: str = "") -> BoardPicture:
@@ -93,7 +105,7 @@ def present_lists(seq: int, moment: ClusterMoment, when: str = "") -> BoardPictu
 
 def _has_ended(cluster: Cluster, seq: int) -> bool:
     with store.reading(cluster.pk, seq) as state:
-        return state.open_cycle is None and Ending(state).is_reached(state)
+        return has_run_ended(cluster.pk, state, seq)
 
 
 def _is_outgrown(plan: Plan, nodes: Sequence[PictureNode]) -> bool:
@@ -103,12 +115,6 @@ def _is_outgrown(plan: Plan, nodes: Sequence[PictureNode]) -> bool:
 def plan_end(start: Start, nodes: Sequence[PictureNode]) -> Plan:
     """Cards give way to gauges only when the run has ended."""
     return Plan(nodes, is_board=True, resource=start.plan.resource) if _is_outgrown(start.plan, nodes) else start.plan
-
-
-@lru_cache(maxsize=16)  # most steps change no count
-def _render_harm(groups: bytes, moment: Moment) -> str:
-    columns = arrange_groups(msgspec.json.decode(groups, type=list[WorkloadGroup]), moment)
-    return _render("board/picture/_harmed.html", {"columns": columns})
 
 
 def _freeze_index(index: WorkloadIndex) -> WorkloadIndex:
@@ -126,7 +132,3 @@ def render_workloads(index: WorkloadIndex, when: str = "") -> str:
 @lru_cache(maxsize=2048)  # some 20 lists; a step changes few entries
 def _render_entry(entry: object) -> str:
     return render_line("board/picture/_workload.html", {"entry": entry})
-
-
-def _render(template: str, context: Mapping[str, object]) -> str:
-    return render_line(template, context).strip()  # a plain str, which msgspec can encode

@@ -1,9 +1,11 @@
 """Chooses the board's layout, and what explains the nodes at one moment."""
 
+from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
 from dashboard.board.frames.schemas import View
+from dashboard.board.picture.moments import choose_layout_seq
 from dashboard.board.presenters.state import FrameSnapshot
 from dashboard.board.stage.cycles import find_pod_cycle, find_telling_cycle, is_stepped_by_user
 from dashboard.board.stage.forecast import present_differences, present_stage_forecast
@@ -19,14 +21,14 @@ from dashboard.cycles.rows.cycle import build_cycle_rows
 from dashboard.cycles.rows.nodes import MAX_UNGROUPED
 from dashboard.cycles.schemas import RowsView
 from scheduler import store
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.queue.entry import IN_FLIGHT, UNSCHEDULABLE
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import cycle_record
-from scheduler.selectors.edit_effects import find_last_change
 from scheduler.selectors.refusals import find_refusal
-from scheduler.selectors.run_start import find_run_start
 from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.latest_change import LatestChange, find_latest_change
 from scheduler.services.refused_evictions import read_refused_evictions
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.forecast.pairs import RunPair
@@ -34,6 +36,7 @@ from scheduler.what_if.forecast.table import Table
 from scheduler.what_if.tense import Tense
 
 _WATCHABLE_PACE = 4  # steps a second; above it, the next step would replace a cycle before it could be read
+_MAX_DOCK_MOVES = 12  # nodes that a row of the dock has room for
 
 
 class _Explanation(NamedTuple):
@@ -47,10 +50,19 @@ class _Explanation(NamedTuple):
 
 
 class StagePresenter:
-    def __init__(self, cluster: Cluster, view: View, snapshot: FrameSnapshot, *, is_saved_run: bool = False) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        view: View,
+        snapshot: FrameSnapshot,
+        *,
+        is_saved_run: bool = False,
+        change: LatestChange | None = None,
+    ) -> None:
+        """Pass the latest `change` if it is at hand."""
         self._cluster, self._view, self._snapshot, self._seq = cluster, view, snapshot, snapshot.seq
         self._is_saved_run = is_saved_run
-        self._start_seq = find_run_start(cluster, snapshot.seq).last_seq
+        self._change = change or find_latest_change(cluster, snapshot.seq)
         self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
 
     @cached_property
@@ -59,9 +71,13 @@ class StagePresenter:
         if self._snapshot.node_count > MAX_UNGROUPED:
             return None
         with reveal_values():  # it reads no sensitive value
-            start = load_run_start(self._cluster, self._start_seq)
+            cluster, change = self._cluster, self._change
+            start = load_run_start(cluster, change.last_seq)
             if not start.node_count:
-                start = load_run_start(self._cluster, find_first_node_seq(self._cluster, self._start_seq, self._seq))
+                start = load_run_start(cluster, find_first_node_seq(cluster, change.last_seq, self._seq))
+            elif (layout_seq := choose_layout_seq(cluster, change)) != change.last_seq:
+                first = load_run_start(cluster, layout_seq)
+                start = start._replace(node_count=first.node_count, is_small=first.is_small)
         return start if start.is_small or not self._snapshot.node_count else None
 
     @property
@@ -72,17 +88,17 @@ class StagePresenter:
     def explains_pod(self) -> bool:
         return self._pod_explanation is not None
 
-    def present(self, forecast: RunPair | None, result: Table | None = None) -> Any:
+    def present(self, forecast: RunPair | None, result: Table | None = None, subject: ObjectKey | None = None) -> Any:
         """Return the frame's `stage`, `cycle`, `preview`, `reconcile` and `verdicts`.
 
-        `result` is that of the latest command, if its run has ended.
+        `result` is that of the latest change, if its run has ended. `subject` is the headline's.
         """
         refusal = None if self.explains_pod else self._explain_refusal()
-        shown = self._pod_explanation or (_Explanation() if forecast or refusal else self._explain_moment())
+        shown = self._pod_explanation or (_Explanation() if forecast or refusal else self._explain_moment(subject))
         latest = self._snapshot.cycle
         stage: Stage = {
             "layout": "rows" if self.has_rows else "picture",
-            "start_seq": self._start_seq,
+            "start_seq": self._change.start_seq,
             "is_earlier": shown.is_earlier,
             "last_cycle": (latest["run_number"], latest["popped_seq"]) if latest else None,
         }
@@ -100,6 +116,9 @@ class StagePresenter:
         elif shown.cycle:
             with reveal_values():  # they were cached with the cycle, and read no sensitive value either
                 verdicts = load_verdicts(self._cluster, shown.cycle)
+        elif result and shown == _Explanation() and (own := [row for row in result.rows if row.owner == subject]):
+            listed = [replace(row, moves=[]) if row.moves[_MAX_DOCK_MOVES:] else row for row in own]
+            stage["result"] = present_differences(listed, Tense.PAST)  # the list beside the picture has the others
         return {
             "stage": stage,
             "cycle": shown.cycle.view if shown.cycle else None,
@@ -128,7 +147,7 @@ class StagePresenter:
         last = self._show_cycle(find_pod_cycle(self._cluster, self._seq, key))
         if place is None or self._view.hides_answers:
             return last
-        is_since_edit = last and last.cycle and last.cycle.view["popped_seq"] > self._start_seq
+        is_since_edit = last and last.cycle and last.cycle.view["popped_seq"] > self._change.last_seq
         if self.has_rows and place == UNSCHEDULABLE and is_since_edit:
             return last
         return self._preview_pod(key) or last
@@ -156,9 +175,9 @@ class StagePresenter:
         with reveal_values(), store.reading(self._cluster.pk, self._seq) as state:  # it reads no sensitive value
             return present_refusal(state, refusal)
 
-    def _explain_moment(self) -> _Explanation:
+    def _explain_moment(self, subject: ObjectKey | None) -> _Explanation:
         snapshot = self._snapshot
-        if self._rests() and (resting := self._explain_rest()):
+        if self._rests() and (resting := self._explain_rest(subject)):
             return resting
         if snapshot.step_rows is None:
             return _Explanation(snapshot.presented_cycle)
@@ -183,19 +202,25 @@ class StagePresenter:
             return True
         return not is_stepped_by_user(self._cluster, snapshot.cycle["finished_seq"] or 0)
 
-    def _explain_rest(self) -> _Explanation | None:
+    def _explain_rest(self, subject: ObjectKey | None) -> _Explanation | None:
         cluster, seq = self._cluster, self._seq
-        telling = self._show_cycle(find_telling_cycle(cluster, seq)) if self._snapshot.cycle else None
+        telling = self._show_cycle(find_telling_cycle(cluster, seq, subject)) if self._snapshot.cycle else None
         is_imported = telling and telling.cycle and telling.cycle.view["popped_seq"] <= get_snapshot_seq(cluster)
         if is_imported and not self.has_rows:
             return _Explanation()  # a dump opens with its bricks at their full size
         has_trouble = telling and telling.cycle and telling.cycle.view["outcome"] != "bound"
-        if has_trouble or not self._snapshot.has_uniteddeployments:
-            return telling
-        edit_seq = find_last_change(cluster, store.lineage(cluster.pk, seq))
-        if edit_seq and (reconcile := load_resting_reconcile(cluster, edit_seq, seq, is_saved_run=self._is_saved_run)):
+        if not has_trouble and self._snapshot.has_uniteddeployments and (reconcile := self._find_split(subject)):
             return _Explanation(reconcile=reconcile, is_earlier=reconcile["seq"] != seq)
-        return telling
+        return telling or (_Explanation() if subject else None)  # the last step may be about another workload
+
+    def _find_split(self, subject: ObjectKey | None) -> StageReconcile | None:
+        """Return the last reconcile of a UnitedDeployment that the change has written, if the headline is about it."""
+        for command in reversed(self._change.commands):
+            if reconcile := load_resting_reconcile(
+                self._cluster, command[0].first_seq, self._seq, is_saved_run=self._is_saved_run, subject=subject
+            ):
+                return reconcile
+        return None
 
     def _keeps_latest_cycle(self) -> bool:
         """Return whether the latest cycle stays after a step of another kind. On the picture, it would flicker."""
@@ -204,7 +229,7 @@ class StagePresenter:
             return False
         if latest["outcome"] == "open" or (hasattr(self._cluster, "mirror") and not self._view.at):
             return True
-        if not self._is_running or latest["popped_seq"] < self._start_seq:
+        if not self._is_running or latest["popped_seq"] < self._change.last_seq:
             return False
         pace = self._cluster.current_steps_per_second
         return not self.has_rows or not pace or pace > _WATCHABLE_PACE

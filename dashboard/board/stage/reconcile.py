@@ -22,6 +22,7 @@ from scheduler.analysis.node_bricks import MAX_CARDS
 from scheduler.analysis.rollout import RolloutPreview
 from scheduler.analysis.stepping import is_visible
 from scheduler.analysis.subsets import SubsetSummary, find_composite, list_parts
+from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.events import Event, Reconciled, parse_subject_key
 from scheduler.engine.formatting import count, format_name
@@ -64,7 +65,7 @@ class StageReconcile(TypedDict):
 
 def load_step_reconcile(cluster: Cluster, seq: int, *, is_saved_run: bool = False) -> StageReconcile | None:
     """Return the reconcile of a UnitedDeployment that acts in the step that ends at event `seq`, or None."""
-    behind = History(cluster, Position(seq)).find_last_step()
+    behind = History(cluster, Position(seq)).find_last_effective_step()
     if behind is None:
         return None
     for key, began_seq in _list_visible_reconciles(behind[1].events):
@@ -74,11 +75,16 @@ def load_step_reconcile(cluster: Cluster, seq: int, *, is_saved_run: bool = Fals
 
 
 def load_resting_reconcile(
-    cluster: Cluster, first_seq: int, seq: int, *, is_saved_run: bool = False
+    cluster: Cluster, first_seq: int, seq: int, *, is_saved_run: bool = False, subject: ObjectKey | None = None
 ) -> StageReconcile | None:
-    """Return the last reconcile up to `seq` that acted, of a UnitedDeployment that the edit at `first_seq` wrote."""
+    """Return the last reconcile up to `seq` that acted, of a UnitedDeployment that the edit at `first_seq` wrote.
+
+    With a `subject`, only its workload counts.
+    """
     for key in _list_edited(cluster, first_seq):
         with store.reading(cluster.pk, seq) as state:
+            if subject and find_top_owner(state, subject) != find_top_owner(state, key):
+                continue
             workloads = ["/".join(part) for part in list_parts(state, key)]
         began = find_last_change(as_of(cluster, seq), key, workloads)
         if began is None or began.seq < first_seq:

@@ -76,5 +76,5 @@ class Stage(StageRows):
     is_earlier: bool  # whether the frame's cycle or reconcile is not the last step
     last_cycle: tuple[int, int] | None  # its number in the run, and its first event
     forecast: NotRequired[StageForecast]
-    result: NotRequired[list[Difference]]  # of a command whose run had no cycle
+    result: NotRequired[list[Difference]]  # of a change whose run had no cycle for the headline's workload
     refusal: NotRequired[StageRefusal]

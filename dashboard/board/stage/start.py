@@ -1,35 +1,30 @@
-"""What is chosen when a run starts and holds until the next edit: the layout, and the bars' resources and scale."""
+"""What is chosen when a run starts and holds until the next change: the layout, and the bars' resources and scale."""
 
 from typing import NamedTuple
 
 from dashboard.cycles.rows.bars import Resources, pair_resources
-from dashboard.cycles.rows.nodes import MAX_SMALL_NODES
+from dashboard.cycles.rows.nodes import MAX_SMALL_NODES, MAX_UNGROUPED
 from dashboard.cycles.rows.scale import measure_scale
 from scheduler import store
 from scheduler.analysis.bar_resource import choose_bar_resource
 from scheduler.engine.state.objects import list_nodes
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.selectors.edit_effects import find_last_change
 from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.latest_change import find_latest_change
 from scheduler.store.cache import LRUCache
 
 _MAX_SMALL_PODS = 60  # more bricks would be nameless slivers
 
 
 class RunStart(NamedTuple):
-    """`edited_labels` are the keys of the node labels that the latest edit changed.
-
-    `earlier_pods` has the key and the uid of each pod that had a node before that edit, or is None without an edit.
-    """
-
     node_count: int
     is_small: bool
     resources: Resources
     scale: tuple[int, ...]
     imported_nodes: frozenset[str]
-    edited_labels: frozenset[str] = frozenset()
-    earlier_pods: frozenset[tuple[str, str]] | None = None
+    edited_labels: frozenset[str] = frozenset()  # the keys of the node labels that the latest change has edited
+    earlier_pods: frozenset[tuple[str, str]] | None = None  # the key and uid of each pod that had a node before it
 
 
 _starts: LRUCache[tuple[store.Identity, int], RunStart] = LRUCache(64)
@@ -57,8 +52,12 @@ def _read_start(cluster: Cluster, seq: int) -> RunStart:
         is_small = len(labels) <= MAX_SMALL_NODES and pod_count <= _MAX_SMALL_PODS
         resources = pair_resources(choose_bar_resource(state))
         start = RunStart(len(labels), is_small, resources, tuple(measure_scale(state.cluster, resources)), first_nodes)
-    edit_seq = find_last_change(cluster, store.lineage(cluster.pk, seq)) if is_small else None
-    if edit_seq is None or edit_seq <= store.pruned_seq(cluster.pk):
+    edit_seq = (
+        find_latest_change(cluster, seq).first_seq
+        if len(labels) <= MAX_UNGROUPED and pod_count <= _MAX_SMALL_PODS
+        else 0
+    )
+    if edit_seq <= store.pruned_seq(cluster.pk):
         return start
     with store.reading(cluster.pk, edit_seq - 1) as before:
         kept = [node for node in list_nodes(before) if node.name in labels]

@@ -1,40 +1,59 @@
-"""Words the status line of a run that has nothing left to step."""
+"""Writes the headline of a run that has nothing left to step."""
+
+from dataclasses import replace
 
 from config.installation import PROGRAM
-from dashboard.board.status.decisions import describe_decision, load_last_decision, load_resting_decision
+from dashboard.board.status.decisions import describe_decision, load_last_decision
 from dashboard.board.status.resting import load_fullness
-from dashboard.board.status.results import describe_command_result
-from dashboard.board.status.schemas import Moment, StatusLine, Words
-from dashboard.board.status.troubles import describe_problem, explain_problem, list_troubles
+from dashboard.board.status.results import load_report
+from dashboard.board.status.schemas import Headline, Moment
+from dashboard.board.status.troubles import explain_problem, list_troubles, write_problem_headline
 from dashboard.common.links import get_object_url
+from scheduler.engine.events import parse_subject_key
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.models import Cluster, Event
-from scheduler.models.edit import Edit
 from scheduler.selectors.edit_warnings import list_vanished_faults
 from scheduler.selectors.run_end import RunEnd
-from scheduler.services.purposes import PurposeReport, read_purpose, report_purpose
+from scheduler.services.purposes import list_targets
 
 
-def describe_ending(moment: Moment) -> Words:
-    """The board rests on a decision of the user's own scheduler, and the run's end is then the note."""
+def write_end_headline(moment: Moment) -> Headline:
+    """Return the latest change's result, or else how things stand.
+
+    After a decision of the user's own scheduler, that is the headline, and the rest is its note.
+    """
     cluster, line, _, _, steps = moment
     assert steps is not None
     end = steps.outlook.end
     assert end is not None
-    if line.refusal:
-        end = end._replace(drains="")
     own_decision = _describe_own_decision(moment) if line.page.kind == "lanes" else ""
-    tells_result = line.page.kind == "lanes" and not own_decision
+    tells_result = not own_decision if line.page.kind == "lanes" else _tells_of_try(moment, end)
     if end.only_awaits and not hasattr(cluster, "mirror"):
-        words = _describe_wait(cluster, end)
-    elif tells_result and (result := describe_command_result(moment, end, line.refusal)):
-        words = result
+        headline = _describe_wait(cluster, end)
+    elif tells_result and (report := load_report(moment, end)):
+        headline = report.write_headline()
     else:
-        words = _describe_state(moment, end, tells_cycle=not own_decision)
-    ending = join_sentences(end.losses.victims, words.sentence)
+        headline = _describe_state(moment, end, tells_cycle=line.page.kind == "lanes" and not own_decision)
+    ending = join_sentences(end.losses.victims, headline.effect)
     if own_decision:
-        return words._replace(sentence=own_decision, note=ending)
-    return words._replace(sentence=ending)
+        return replace(headline, effect=own_decision, note=ending)
+    return replace(headline, effect=ending)
+
+
+def _tells_of_try(moment: Moment, end: RunEnd) -> bool:
+    """A page without a note has the result of a Try, unless it must tell of a problem that it does not show."""
+    worst = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end, frozenset())
+    return bool(list_targets(moment.line.log.change_rows)) and not worst.effect
+
+
+def describe_other_effects(moment: Moment, end: RunEnd, *, is_refused_change: bool) -> str:
+    """Return what is to be said beside a refusal, which may be that of a later command that wrote nothing."""
+    end = end._replace(drains="")  # the refusal says that
+    has_note = moment.line.page.kind == "lanes"
+    if has_note and (report := load_report(moment, end)):
+        return join_sentences(report.effects if is_refused_change else "", report.older)
+    problem = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end, frozenset())
+    return join_sentences(problem.effect, explain_problem(end) if has_note else "")
 
 
 def _describe_own_decision(moment: Moment) -> str:
@@ -49,35 +68,35 @@ def _describe_own_decision(moment: Moment) -> str:
     cycle = load_last_decision(moment)
     if cycle is None or not cycle.get("is_own"):
         return ""
-    is_outdated = any(edit.first_seq > cycle["popped_seq"] and not edit.is_inert for edit in line.log.edits)
+    is_outdated = line.log.change_rows and line.log.latest_change.last_seq > cycle["popped_seq"]
     return "" if is_outdated else describe_decision(moment, cycle)
 
 
-def _describe_wait(cluster: Cluster, end: RunEnd) -> Words:
+def _describe_wait(cluster: Cluster, end: RunEnd) -> Headline:
     sentence = f"{count(len(end.awaiting), 'pod waits', 'pods wait')} for {end.awaited}."
     note = "" if end.has_answered else f"It connects with `{PROGRAM} kubeconfig {cluster.name} --scheduler`."
-    return Words(sentence, note)
+    return Headline(sentence, note)
 
 
-def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Words:
-    """A problem never follows good news in one line, which may lose its last clause."""
-    cluster, line, bar, _, _ = moment
+def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headline:
+    """Return how things stand. A problem never follows good news in one line, which may lose its last clause."""
+    cluster, line = moment.cluster, moment.line
     lead, troubles = _choose_lead(moment), list_troubles(end)
-    purpose = _report_purpose(line, cluster, bar.edits[-1]) if bar else PurposeReport()
-    words = describe_problem(line.page, cluster, troubles, end, purpose.troubled)
+    worst = write_problem_headline(line.page, cluster, troubles, end, frozenset())
     tells_losses = line.page.kind == "lanes" or not troubles  # other pages tell one problem, and fold the rest
-    problem = join_sentences(words.sentence, end.losses.unreplaced if tells_losses else "", purpose.text)
+    problem = join_sentences(worst.effect, end.losses.unreplaced if tells_losses else "")
     problem = problem or join_sentences(*list_vanished_faults(cluster, line.log))
     standing = _describe_standing(moment, end)
-    if tells_cycle and not (troubles or line.refusal) and (cycle := load_resting_decision(moment)):
-        decision = describe_decision(moment, cycle)
+    ends_with_cycle = moment.steps and moment.steps.cycle is not None and not hasattr(cluster, "mirror")
+    if tells_cycle and ends_with_cycle and not troubles and (cycle := load_last_decision(moment)):
+        decision, worst = line.details["Last step"], replace(worst, subject=parse_subject_key(f"Pod/{cycle['pod']}"))
         if problem or (standing and cycle["node_rows"]["attempt"]["has_controller"]):
-            return words._replace(sentence=join_sentences(lead, problem or standing), note=decision)
-        return words._replace(sentence=join_sentences(lead, decision), note=standing)
+            return replace(worst, effect=join_sentences(lead, problem or standing), note=decision)
+        return replace(worst, effect=join_sentences(lead, decision), note=standing)
     if sentence := join_sentences(lead, problem):
-        return words._replace(sentence=sentence, note=explain_problem(end) if troubles else standing)
+        return replace(worst, effect=sentence, note=explain_problem(end) if troubles else standing)
     fullness = load_fullness(cluster)
-    return words._replace(sentence=fullness.requests, note=end.remarks or fullness.zone_shortage)
+    return replace(worst, effect=fullness.requests, note=end.remarks or fullness.zone_shortage)
 
 
 def _describe_standing(moment: Moment, end: RunEnd) -> str:
@@ -86,16 +105,6 @@ def _describe_standing(moment: Moment, end: RunEnd) -> str:
 
 
 def _choose_lead(moment: Moment) -> str:
-    if moment.line.refusal:
-        return moment.line.refusal
-    if moment.line.log.is_stepped:
+    if moment.line.log.latest_change.has_steps:
         return "The run has ended."
     return "" if moment.is_on_board else "There is nothing to step."
-
-
-def _report_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> PurposeReport:
-    """Say what became of the pods that a Try was for, unless this is the page of the only one."""
-    targets = read_purpose(edit).targets
-    if len(targets) == 1 and get_object_url(cluster, targets[0].owner) == line.page.path:
-        return PurposeReport()
-    return report_purpose(cluster, edit, cluster.seq)

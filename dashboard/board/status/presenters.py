@@ -5,7 +5,8 @@ from django.urls import reverse
 from dashboard.board.edits.menu import read_latest_result
 from dashboard.board.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.board.status.schemas import Moment, State, StatusLine, StatusPage
-from dashboard.board.status.wording import choose_saved_words, choose_words, describe_forecast, name_edits
+from dashboard.board.status.titles import list_change_fields, list_change_titles, number_change
+from dashboard.board.status.wording import choose_headline, choose_saved_headline
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from scheduler.analysis.caveats import SUPPLY_TYPES
@@ -13,7 +14,7 @@ from scheduler.analysis.settling import omit_repeating
 from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_in_run
-from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
+from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.refusals import describe_refusal, is_refusal_of
 from scheduler.selectors.run_end import RunEnd
@@ -33,7 +34,7 @@ def present_status(
     """Return the line at the `past` position, or else at the latest. Without `steps`, it may be incomplete."""
     end = steps.outlook.end if steps and not past else None
     line = StatusLine(page, log, _choose_state(cluster, log, bar, past, steps), is_done=end is not None)
-    line.is_first = not steps.last if steps else not log.is_changed and not hasattr(cluster, "mirror")
+    line.is_first = not (steps.last or log.edits) if steps else not log.is_changed and not hasattr(cluster, "mirror")
     line.is_at_start = log.state_seq == log.start_seq
     line.is_complete = steps is not None or not needs_steps(cluster, page, log, bar, past)
     line.has_new_forecast = bar is not None and bar.is_new
@@ -44,9 +45,9 @@ def present_status(
         _add_steps(line, cluster, position, steps)
     if line.state in ("forecast", "end", "unchanged") and (steps or cluster.refused_evictions):
         line.refusal = describe_refusal(cluster, position.seq)
-    if line.refusal and line.state == "forecast" and not is_refusal_of(cluster, log.rows[-1]):
+    if line.refusal and line.state == "forecast" and not any(is_refusal_of(cluster, row) for row in log.change_rows):
         line.state = "end" if end else "step"  # without the buttons of an earlier command
-    _add_edit(line, cluster, bar)
+    add_change(line, cluster, bar)
     if line.state == "reversal":
         line.markers = []  # the edits menu has them
     if end:
@@ -55,19 +56,11 @@ def present_status(
         line.details["Run"] = omit_repeating(cluster.wanted_reason)
     if log.reversal and line.state in ("reversal", "past") and page.kind == "lanes":
         line.details["Undo"] = log.reversal.text
-    line.set_words(choose_words(Moment(cluster, line, bar, position, steps)))
-    if SUPPLY_TYPES in line.sentence or SUPPLY_TYPES in line.note:
+    line.set_headline(choose_headline(Moment(cluster, line, bar, position, steps)))
+    if end and end.typeless_pool:
         line.links[SUPPLY_TYPES] = reverse("profiles", args=(cluster.name,), fragment="h-autoscalers")
     if line.shows_edit and not line.refusal:
-        line.compare_url = _link_comparison(cluster, log.edits[-1].first_seq)
-    return line
-
-
-def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: ForecastBar) -> StatusLine:
-    """Return the line with the latest edit's forecast, whatever has happened since."""
-    line = StatusLine(page, log, "forecast")
-    _add_edit(line, cluster, bar)
-    line.set_words(describe_forecast(Moment(cluster, line, bar, Position(cluster.seq), None)))
+        line.compare_url = _link_comparison(cluster, log.latest_change.first_seq)
     return line
 
 
@@ -81,7 +74,7 @@ def present_saved_status(
     line = StatusLine(StatusPage("lanes", ""), log, "end" if end else "step", is_done=is_last)
     _add_steps(line, cluster, position, steps)
     line.is_first = line.is_at_start = position == Position(first_seq)
-    if log.last:
+    if log.change_rows:
         _add_stored_outcome(line, cluster)
     if end:
         _add_end(line, cluster, end)
@@ -89,7 +82,7 @@ def present_saved_status(
         line.details["Next"] = ""
     line.details["Cycle"] = line.details["Run"] = ""  # they are about the server
     bar = build_forecast_bar(cluster, log) if end else None
-    line.set_words(choose_saved_words(Moment(cluster, line, bar, position, steps)))
+    line.set_headline(choose_saved_headline(Moment(cluster, line, bar, position, steps)))
     return line
 
 
@@ -115,11 +108,11 @@ def _choose_state(
         return "stopped"
     if log.reversal:
         return "reversal"
-    if bar and not log.is_stepped and not (is_done and bar.has_steps):
+    if bar and not log.latest_change.has_steps and not (is_done and bar.has_steps):
         return "forecast"
     if is_done:
         return "end"
-    return "step" if log.is_changed else "unchanged"
+    return "step" if log.change_rows or log.latest_change.has_steps else "unchanged"
 
 
 def _add_steps(line: StatusLine, cluster: Cluster, position: Position, steps: Steps) -> None:
@@ -142,17 +135,18 @@ def _describe_last_step(cluster: Cluster, position: Position, steps: Steps) -> s
     return join_sentences(cycle.view.get("headline") or cycle.view["sentence"], steps.besides_cycle)
 
 
-def _add_edit(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
-    """Add the latest edit's outcome. After the next step, the edits menu has it."""
-    log, edit = line.log, line.log.last
-    if edit is None:
+def add_change(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
+    """Add the latest change's outcome. After the next step, the edits menu has it."""
+    log = line.log
+    if not log.change_rows:
         return
+    if line.state in ("forecast", "end"):
+        line.fields = list_change_fields(cluster, log)
+        line.details[number_change(log, bar)] = list_change_titles(cluster, log)  # the headline may cut them off
     is_saved = bar is None or bar.edits[-1].forecast is not None
     is_too_late = line.is_done and not (bar and bar.forecast)  # a run that has ended is not forecast
-    is_in_menu = (
-        (log.is_stepped or bool(bar and line.state == "end")) and (is_saved or is_too_late) and line.state != "forecast"
-    )
-    if is_in_menu:
+    is_played = log.latest_change.has_steps or bool(bar and line.state == "end")
+    if is_played and (is_saved or is_too_late) and line.state != "forecast":
         return
     if bar is None:
         _add_stored_outcome(line, cluster)
@@ -162,28 +156,27 @@ def _add_edit(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> No
     elif is_saved:
         _add_stored_outcome(line, cluster)
     line.awaits_forecast = bar.forecast is None and not bar.failure
-    _add_forecast(line, cluster, edit, bar)
+    _add_forecast(line, cluster, bar)
 
 
 def _add_stored_outcome(line: StatusLine, cluster: Cluster) -> None:
     result = read_latest_result(cluster, line.log)
-    label, action = name_edits(line.log)
     line.markers += list_markers(result.outcome, line.log, result.skipped)
-    line.details[label] = join_sentences(f"{action}.", result.sentence)
+    line.details[number_change(line.log)] = join_sentences(list_change_titles(cluster, line.log), result.sentence)
 
 
 def _link_comparison(cluster: Cluster, since: int) -> str:
     return reverse("edit-compare", args=(cluster.name,), query={"since": since})
 
 
-def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: ForecastBar) -> None:
-    forecast, (label, action) = bar.forecast, name_edits(line.log, bar)
+def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
+    forecast, titles = bar.forecast, list_change_titles(cluster, line.log)
     is_compared = line.page.path == reverse("edit-compare", args=(cluster.name,))
     if not (is_compared or line.refusal or (forecast and forecast.is_undecided)):
         line.compare_url = _link_comparison(cluster, bar.edits[0].first_seq)
-    line.details[label] = join_sentences(f"{action}." if action else "", line.refusal or bar.heading, bar.details)
+    line.details[number_change(line.log, bar)] = join_sentences(titles, line.refusal or bar.heading, bar.details)
     line.requeued = bar.requeued
-    if line.state == "forecast" and not edit.replaced_seq:  # otherwise it says who went back, and what is skipped
+    if line.state == "forecast" and not bar.edits[-1].replaced_seq:  # else it says who went back, and what is skipped
         line.details.pop("Last step", "")
     if forecast is None:
         return
@@ -192,7 +185,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: For
     line.details["Not checked"] = "; ".join(forecast.outcome.not_checked)
     line.offers_keyed_draws = forecast.has_work and not forecast.has_keyed_draws
     line.details["Ties"] = "Each edit redraws this cluster's ties." if line.offers_keyed_draws else ""
-    if line.state in ("forecast", "reversal") and not line.log.is_stepped:
+    if line.state in ("forecast", "reversal") and not line.log.latest_change.has_steps:
         line.is_done |= not forecast.has_work
         is_refused = line.refusal and not forecast.has_work  # the stage explains that
         line.drawn_seq = cluster.seq if forecast.is_drawable and not is_refused else 0

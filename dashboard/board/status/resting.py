@@ -1,6 +1,6 @@
 """What the board's status line says before any step: how full the cluster is, or what a demo shows."""
 
-from dashboard.board.status.schemas import Words
+from dashboard.board.status.schemas import Headline
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.selectors.fullness import Fullness, describe_fullness
@@ -18,10 +18,10 @@ def load_fullness(cluster: Cluster) -> Fullness:
     return _fullness.get_or_create((store.get_identity(cluster.pk), cluster.seq), describe)
 
 
-def introduce_demo(cluster: Cluster, seq: int, usual: Words) -> Words:
+def write_demo_headline(cluster: Cluster, seq: int, usual: Headline) -> Headline:
     with store.reading(cluster.pk, seq) as state:
         if state.settings.own_schedulers:
             return usual
     pod = find_next_pod(cluster, seq)
     note = f"Press **Step** to find a node for `{pod}`." if pod else usual.note
-    return Words("This is the **Kubernetes scheduler**, simulated one pod at a time.", note)
+    return Headline("This is the **Kubernetes scheduler**, simulated one pod at a time.", note)

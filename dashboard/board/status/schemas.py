@@ -1,16 +1,19 @@
 """What the status line says, and the page for which it says that."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar, Literal, NamedTuple
 from urllib.parse import urlsplit
 
 from dashboard.board.status.markers import Marker
 from dashboard.common.forecasts import ForecastBar
+from scheduler.engine.formatting import join_sentences
+from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import Steps
+from scheduler.services.changed_fields import ChangedField
 
 PageKind = Literal["lanes", "quiet", "admin"]  # the last is only a released name for "quiet"
 State = Literal["past", "running", "stopped", "reversal", "forecast", "end", "step", "unchanged"]
@@ -28,67 +31,78 @@ class StatusPage(NamedTuple):
         return urlsplit(self.address).path
 
 
-class Words(NamedTuple):
-    """The fields of a `StatusLine` that its state decides."""
+@dataclass(frozen=True, slots=True)
+class Headline:
+    """What a state says. Its sentences have markup, and stay apart until the template."""
 
-    sentence: str = ""
-    note: str = ""
-    edit_title: str = ""
-    links: Mapping[str, str] = {}
+    effect: str = ""  # the worst effect of a change, or else what a step did or how things stand
+    note: str = ""  # the effect's cause, other problems, or what comes next
+    title: str = ""  # what was done, if the effect is that of a change
+    subject: ObjectKey | None = None  # the workload or bare pod that the effect is about; the stage explains the same
+    links: Mapping[str, str] = field(default_factory=dict)  # the addresses of some of the words
     why_url: str = ""
-    is_note_a_problem: bool = False
-    is_note_plain: bool = False
-    shows_edit: bool = False
-    yields_to_cycle: bool = False  # only a released name
+    note_kind: Literal["answer", "problem", "plain"] = "answer"  # a plain note gives no answer away
+    shows_edit: bool = False  # whether it comes with the latest edit's buttons
+
+    @property
+    def sentence(self) -> str:
+        return join_sentences(self.title, self.effect)
 
 
 @dataclass
 class StatusLine:
-    """Its sentences have markup. `links` has the addresses of words in them, and `details` is the disclosure.
+    """Its sentences have markup."""
 
-    `requeued` is HTML. It is not `is_complete` until the steps have been read, and `awaits_forecast` until that has
-    been computed. The board may draw the forecast at event `drawn_seq`. `skip` is the time to the next timer.
-    While answers are hidden, `edit_title` stands for a forecast, and only the `PLAIN_DETAILS` are shown.
-    """
-
-    PLAIN_DETAILS: ClassVar = ("Last step", "Cycle", "Now", "Run", "Undo")
+    PLAIN_DETAILS: ClassVar = ("Last step", "Cycle", "Now", "Run", "Undo")  # those that Hide answers leaves
 
     page: StatusPage
     log: EditLog
     state: State = "step"
-    sentence: str = ""
+    sentence: str = ""  # the `title`, and then the `effect`
     note: str = ""
-    edit_title: str = ""
+    edit_title: str = ""  # stands for a forecast while answers are hidden
     markers: list[Marker] = field(default_factory=list)
     links: dict[str, str] = field(default_factory=dict)
-    details: dict[str, str] = field(default_factory=dict)
-    requeued: str = ""
+    details: dict[str, str] = field(default_factory=dict)  # the disclosure, by label
+    requeued: str = ""  # HTML
     compare_url: str = ""
     why_url: str = ""
-    skip: str = ""
-    drawn_seq: int = 0
+    skip: str = ""  # the time to the next timer
+    drawn_seq: int = 0  # the event at which the board may draw the forecast
     is_note_a_problem: bool = False
-    is_note_plain: bool = False  # whether it gives no answer away
-    is_complete: bool = True
+    is_note_plain: bool = False
+    is_complete: bool = True  # whether the steps have been read
     is_done: bool = False
     is_at_start: bool = False
     is_first: bool = False
     awaits_forecast: bool = False
     has_new_forecast: bool = False  # whether other parts of the page may not know of it
     offers_keyed_draws: bool = False
-    shows_edit: bool = False  # whether the step is part of the latest edit
+    shows_edit: bool = False
     yields_to_cycle: bool = False  # only a released name
     later_edit: ListedEdit | None = None  # the latest edit, if the line is of a moment before it
     refusal: str = ""  # a sentence about an eviction that is refused
+    title: str = ""
+    effect: str = ""
+    subject: ObjectKey | None = None
+    fields: Sequence[tuple[str, ChangedField]] = ()  # the changed values that the title lacks, each after its object
 
-    def set_words(self, words: Words) -> None:
-        for name, value in words._asdict().items():
-            setattr(self, name, value)
-        self.links = dict(words.links)
+    def set_headline(self, headline: Headline) -> None:
+        self.title, self.effect, self.sentence = headline.title, headline.effect, headline.sentence
+        self.note, self.subject, self.links = headline.note, headline.subject, dict(headline.links)
+        self.why_url, self.shows_edit = headline.why_url, headline.shows_edit
+        self.is_note_a_problem, self.is_note_plain = headline.note_kind == "problem", headline.note_kind == "plain"
+        if self.state == "forecast":  # a refusal has no title, and is no answer, because it has happened
+            self.edit_title = headline.title or headline.effect.replace("**", "")
+
+    @property
+    def is_undo_partial(self) -> bool:
+        """Whether the last edit is not all that the headline names."""
+        return self.log.change_numbers != (self.log.total,)
 
 
 class Moment(NamedTuple):
-    """What the words are chosen from. The `line` has its markers and details, and is only read."""
+    """What the headline is chosen from. The `line` has its markers and details, and is only read."""
 
     cluster: Cluster
     line: StatusLine

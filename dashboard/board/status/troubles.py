@@ -1,10 +1,10 @@
-"""Words the problems that a cluster has when its run has ended."""
+"""Describes the problems that a cluster has when its run has ended."""
 
 from typing import Literal, NamedTuple
 
 from django.urls import reverse
 
-from dashboard.board.status.schemas import StatusPage, Words
+from dashboard.board.status.schemas import Headline, StatusPage
 from dashboard.common.links import get_object_url
 from scheduler.analysis.caveats import SUPPLY_TYPES
 from scheduler.engine.formatting import count, format_name, join_sentences
@@ -14,19 +14,19 @@ from scheduler.selectors.run_end import RunEnd
 
 
 class _Trouble(NamedTuple):
-    """`verbs` are for one object and for several. It is `shown_on` Problems, also its own page, or neither."""
-
     keys: tuple[ObjectKey, ...]
     noun: str
-    verbs: tuple[str, str]
-    shown_on: Literal["both", "problems", "neither"]
+    verbs: tuple[str, str]  # for one object, and for several
+    shown_on: Literal["both", "problems", "neither"]  # Problems and its own page, Problems alone, or neither
     cause: str = ""
 
 
 def list_troubles(end: RunEnd) -> list[_Trouble]:
     """Return the run's problems, the worst first."""
     pending = _Trouble(end.pending, "pod", ("is Pending", "are Pending"), "both")
-    short = _Trouble(end.short, "workload", ("is short of pods", "are short of pods"), "both", end.why_short)
+    only_unready = not (end.pending or end.stranded) and set(end.short) <= set(end.unready)
+    lacking = () if only_unready else end.short
+    short = _Trouble(lacking, "workload", ("is short of pods", "are short of pods"), "both", end.why_short)
     troubles = [
         *((short, pending) if end.short[1:] else (pending, short)),
         _Trouble(end.refused, "object", ("was refused", "were refused"), "neither"),
@@ -62,9 +62,9 @@ def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[Object
     return f"{subject} has exceeded its progress deadline."
 
 
-def describe_problem(
+def write_problem_headline(
     page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey]
-) -> Words:
+) -> Headline:
     """Return the worst problem that the page does not show, unless its objects are `told` of, and link to why."""
     problems_url = reverse("problems", args=(cluster.name,))
     drains = "" if page.path == problems_url else end.drains
@@ -84,8 +84,8 @@ def describe_problem(
             problem = f"{subject} {verbs[0]}: {cause}."
         if end.overdue:
             problem = join_sentences(problem, _describe_deadlines(end.overdue, keys))
-        return Words(join_sentences(problem, drains), links=links, why_url=why_url)
-    return Words(drains, why_url=why_url)
+        return Headline(join_sentences(problem, drains), subject=keys[0], links=links, why_url=why_url)
+    return Headline(drains, why_url=why_url)
 
 
 def explain_problem(end: RunEnd) -> str:

@@ -6,8 +6,8 @@ from scheduler.analysis.settling import Ending
 from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, read_final_phase
 from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import load_edit_marks
+from scheduler.services.latest_change import list_effective_commands, select_kept, skip_inert_edits
 
 
 def is_at_rest(cluster_id: int, state: Simulation, step_rows: RowsView | None) -> bool:
@@ -17,7 +17,9 @@ def is_at_rest(cluster_id: int, state: Simulation, step_rows: RowsView | None) -
     if step_rows is not None:
         if "changes" not in step_rows:
             return True
-        if any(mark.first_seq <= state.seq <= mark.last_seq for mark in load_edit_marks(cluster_id)):
+        marks = load_edit_marks(cluster_id)
+        seq = skip_inert_edits(marks, store.lineage(cluster_id, state.seq), state.seq) if marks else 0
+        if any(mark.first_seq <= seq <= mark.last_seq for mark in marks):
             return True
     return Ending(state).is_reached(state)
 
@@ -27,8 +29,7 @@ def ends_with_cycle(cluster_id: int, state: Simulation, finished_seq: int | None
     if finished_seq is None or state.open_cycle is not None or not Ending(state).is_reached(state):
         return False
     later = store.clip_ranges(store.lineage(cluster_id, state.seq), finished_seq)
-    edits = Edit.objects.filter(cluster_id=cluster_id, is_inert=False)
-    if any(edits.filter(first_seq__gt=after, first_seq__lte=last).exists() for after, last in later):
+    if list_effective_commands(select_kept(load_edit_marks(cluster_id), later)):
         return False
     return not any(map(_may_change_row, store.events_in(cluster_id, later)))
 

@@ -72,7 +72,7 @@ def load_changed_rows(
     if cycle and seq in (cycle["popped_seq"], cycle["finished_seq"]):
         return None
     before: Objects | None = None
-    if behind := History(cluster, Position(seq)).find_last_step():
+    if behind := History(cluster, Position(seq)).find_last_effective_step():
         previous, step = behind
         if cycle and any(
             isinstance(event.happening, CycleStarted | PhaseReached | CycleFinished) for event in step.events

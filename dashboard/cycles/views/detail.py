@@ -9,9 +9,8 @@ from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from dashboard.board.frames.schemas import View
-from dashboard.board.presenters.state import load_frame_snapshot
-from dashboard.board.stage.presenters import StagePresenter
+from dashboard.board.frames.presenters import FramePresenter
+from dashboard.board.frames.schemas import Rights, View
 from dashboard.board.views import show_board
 from dashboard.common.downloads import write_csv
 from dashboard.common.views import PageNotFound, cluster_view, json_response, past_view, read_at_seq, read_number
@@ -60,8 +59,7 @@ def cycle_page(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespo
 
 def _rests_elsewhere(cluster: Cluster, number: int) -> bool:
     """Return whether the board of the latest event, which ends this cycle, explains something else."""
-    presenter = StagePresenter(cluster, View("board"), load_frame_snapshot(cluster, cluster.seq))
-    shown = presenter.present(None)["cycle"]
+    shown = FramePresenter(cluster, View("board"), Rights()).present_stage()["cycle"]
     return shown is None or shown["number"] != number
 
 

@@ -35,7 +35,7 @@ class LaneChooser:
 
     def iterate_lanes(self, affected: Sequence[ObjectKey], effects: EditEffects = NO_EFFECTS) -> Iterator[Lane]:
         is_in_view = self._lives.first_seq < effects.first_seq <= self._lives.seq
-        if effects.groups and is_in_view and len(self._lives.families) > MAX_LANES:
+        if any(group.is_harmed for group in effects.groups) and is_in_view and len(self._lives.families) > MAX_LANES:
             return self._iterate_list(effects)
         return self._iterate_workloads([*affected, *effects.affected])
 

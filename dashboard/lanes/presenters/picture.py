@@ -17,13 +17,14 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.cycle_numbers import count_started_cycles
-from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects, find_last_edit, read_effects
+from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects, read_effects
 from scheduler.selectors.history import RecordedRun, find_run
 from scheduler.selectors.lives import reading_lives
-from scheduler.selectors.run_start import find_run_start
 from scheduler.services.edit_marks import EditMark, load_edit_marks
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.history import is_in_lineage
+from scheduler.services.latest_change import LatestChange, find_latest_change
+from scheduler.store.clusters import load_edit_rows
 
 _MAX_MARKS = 40  # of edits, and of other marks
 _MAX_SUBJECT_CHANGES = 2  # a sentence that turns to another workload more often cannot be read during a run
@@ -38,12 +39,13 @@ def load_timeline(
     hides_later: bool,
     is_plain: bool,
     loaded: Sequence[Edit] = (),
+    change: LatestChange | None = None,
 ) -> dict[str, Any]:
     """Return `present_lanes` of the run that has event `seq`. If it `is_plain`, no forecast chooses the lanes."""
     run = find_run(cluster, seq)
     effects = NO_EFFECTS if opened is None or hides_later or is_plain else load_effects(cluster, run)
     with reading_lives(cluster, run.seq, run, hides_later=hides_later) as lives:
-        return present_lanes(cluster, run, lives, opened, effects=effects, loaded=loaded)
+        return present_lanes(cluster, run, lives, opened, effects=effects, loaded=loaded, change=change)
 
 
 def present_lanes(
@@ -55,17 +57,19 @@ def present_lanes(
     *,
     effects: EditEffects = NO_EFFECTS,
     loaded: Sequence[Edit] = (),
+    change: LatestChange | None = None,
 ) -> dict[str, Any]:
     """Return the picture of `present_run`, and what `<run-lanes>` says about it.
 
     `end_seq` is the last event that is drawn, or None if that is the latest state. `has_setback` says that a pod has
-    been in backoff, preempted or evicted by now. `placed` counts the bindings since the latest edit, or is None if the
-    lives begin after that. Edits that are `loaded` already are not read again.
+    been in backoff, preempted or evicted by now. `placed` counts the bindings since the latest change, or is None if
+    the lives begin after that. Pass the edits that are `loaded`, and the latest `change`, if they are at hand.
     """
     has_end = lives.seq >= run.ranges[-1].last
     marks = load_edit_marks(cluster.pk)
     edits = _list_edits(cluster, run, lives, marks, loaded)
-    since = find_run_start(cluster, run.seq, marks).first_seq
+    change = change or find_latest_change(cluster, run.seq, marks)
+    since = change.first_seq or change.start_seq
     is_counted = since >= lives.first_seq
     return {
         "picture": present_run(cluster, run, lives, opened, affected, effects=effects, edits=edits),
@@ -107,8 +111,9 @@ def present_run(
 
 
 def load_effects(cluster: Cluster, run: RecordedRun) -> EditEffects:
-    """Return what the saved forecast of the run's last edit says. Call this outside `reading_lives`."""
-    return read_effects(cluster, find_last_edit(cluster, run.ranges))
+    """Return what the saved forecast of the run's last change says. Call this outside `reading_lives`."""
+    parts = find_latest_change(cluster, run.ranges[-1].last).parts
+    return read_effects(cluster, load_edit_rows(cluster.pk, [parts[-1].first_seq])[0] if parts else None)
 
 
 def load_affected_owners(cluster: Cluster, run: RecordedRun) -> list[ObjectKey]:

@@ -17,7 +17,7 @@ _Change = tuple[int, str, int]  # event, place, amount
 _NAMES = {
     "lacking": "lacking pods",
     "pending": "with Pending pods",
-    "other": "with other causes",
+    "other": "otherwise harmed",
     "down": "down for a while",
     "short": "short for a while",
 }

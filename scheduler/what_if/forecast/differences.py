@@ -43,6 +43,14 @@ class Fate(IntEnum):
     ENDS_LATER = auto()
 
 
+LOSS_CAUSES = {
+    Fate.UNPLACED: "It never gets a node.",
+    Fate.PREEMPTED: "Preempted, and no controller recreates it.",
+    Fate.EVICTED: "Evicted, and no controller recreates it.",
+}
+"""The fates by which a bare pod is lost."""
+
+
 class Effect(NamedTuple):
     """The `fate` of so many `pods` of a top-level owner. `shift_us` is the largest change of a time.
 
@@ -218,7 +226,9 @@ def _compare_counts(old: _Side, new: _Side, follows_nodes: bool) -> Iterator[tup
     yield Fate.NOT_PREEMPTED, -ends["preempted"]
     deleted_first = max(min(-ends["evicted"], ends[""]), 0)  # not spared, but deleted before their eviction
     yield Fate.NOT_EVICTED, -ends["evicted"] - deleted_first
-    yield Fate.REPLACED, ends[""] if 0 < ends[""] <= placed + deleted_first and new.end.pods else 0
+    is_scaled_up = 0 < old.end.desired < new.end.desired  # a Deployment adds old pods first, and replaces those too
+    replaced = min(ends[""], old.end.desired) if is_scaled_up else ends[""]
+    yield Fate.REPLACED, replaced if 0 < ends[""] <= placed + deleted_first and new.end.pods else 0
     yield Fate.DELETED, ends[""] - max(placed, 0)
     yield Fate.NOT_DELETED, -ends[""] if new.end.pods else 0
     yield Fate.PLACED, placed

@@ -1,11 +1,12 @@
-"""Words a table of differences, one clause for each rank."""
+"""Formats a table of differences as clauses, one for each rank."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from scheduler.analysis.health import describe_replicas, describe_short
 from scheduler.engine.formatting import count, format_name, list_objects
+from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.forecast.clauses import describe_effects, name_pods
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.table import Rank, Row, Table
@@ -32,6 +33,20 @@ def group_rows(table: Table) -> list[list[Row]]:
     return list(groups.values())
 
 
+def order_groups(table: Table, targets: Container[ObjectKey]) -> list[list[Row]]:
+    """Return `group_rows`, but after any harm the `targets` of a Try, and of those first the ones that it places."""
+    harms, intended, others = [], [], []
+    for rows in group_rows(table):
+        if rows[0].rank < Rank.MOVED:
+            harms.append(rows)
+            continue
+        if own := [row for row in rows if row.owner in targets]:
+            intended.append(own)
+        if rest := [row for row in rows if row.owner not in targets]:
+            others.append(rest)
+    return [*harms, *sorted(intended, key=lambda rows: rows[0].rank is not Rank.PLACED), *others]
+
+
 def _omit_preemptions(row: Row) -> Row:
     """Return what else is to be told of a victim's workload."""
     rank = Rank.INTERRUPTED if row.is_interrupted else Rank.PENDING
@@ -53,9 +68,18 @@ def describe_rows(table: Table, rows: Sequence[Row], tense: Tense) -> str:
     return _describe_moves(table, rows, event_tense)
 
 
+def find_subject(rows: Sequence[Row]) -> ObjectKey:
+    """Return the workload or bare pod that the clause of a group is about."""
+    preemptors = (preemption.preemptor for row in rows for preemption in row.preemptions)
+    return next((life.owner for life in preemptors if life), rows[0].owner)
+
+
 def describe_rest(table: Table, tense: Tense) -> str:
     """Return the clause of a table without a group."""
     rows = [row for row in table.rows if row.rank is not Rank.DELETED]
+    if not rows and (pods := table.requeued):
+        end = "stay" if tense is Tense.CONDITIONAL else "stayed"
+        return f"{list_objects(pods, 1)} {tense.inflect('be', len(pods))} requeued, but {end} Pending"
     if not rows:
         return f"no {'other ' if table.rows else ''}pod {tense.inflect('be')} affected"
     verb = "would gain or lose" if tense is Tense.CONDITIONAL else "gained or lost"
@@ -124,12 +148,27 @@ def _describe_moves(table: Table, rows: Sequence[Row], tense: Tense) -> str:
     arrivals = [node for row in rows for node, number in row.moves for _ in range(number)]
     if rows[0].rank is Rank.DELETED and tense is Tense.CONDITIONAL:  # the edit has deleted them already
         return f"{name_pods(pods)} would be gone"
+    if fate in (Fate.EVICTED, Fate.REPLACED, Fate.UPDATED) and (resizing := _describe_resizing(rows, fate)):
+        return f"{describe_effects(effects, tense)}, and {resizing}"
     if fate not in (Fate.EVICTED, Fate.PLACED) or len(arrivals) != pods.total():
         return describe_effects(effects, tense)
     nodes = set(arrivals)
     are_new = not any(table.ends[node].without for node in nodes)
     target = count(len(nodes), "new node") if are_new else _name_nodes(nodes)
     return f"{name_pods(pods)} {tense.inflect('move' if fate is Fate.EVICTED else 'go')} to {target}"
+
+
+def _describe_resizing(rows: Sequence[Row], fate: Fate) -> str:
+    """Return a phrase such as "2 added" for the pods that come or go with the workloads' replicas, or ""."""
+    changes = [
+        sum(pods for _, pods in row.moves)
+        for row in rows
+        if row.edited and row.without and row.edited.desired != row.without.desired and not row.edited.is_node_bound
+    ]
+    added, removed = sum(max(pods, 0) for pods in changes), sum(max(-pods, 0) for pods in changes)
+    if fate is Fate.EVICTED:  # the removed pods may be the evicted ones
+        removed = 0
+    return " and ".join(f"{pods:,} {verb}" for pods, verb in ((added, "added"), (removed, "removed")) if pods)
 
 
 def _name_nodes(names: set[str]) -> str:

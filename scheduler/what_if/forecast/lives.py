@@ -13,13 +13,17 @@ from scheduler.engine.events import (
     ObjectDeleted,
     ObjectPatched,
     ObjectUpdated,
+    PodMoved,
     read_final_phase,
     read_termination,
 )
 from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.workloads.in_place import is_in_place_patch
+
+_PARKED = (UNSCHEDULABLE, GATED)
 
 
 class _Deletion(NamedTuple):
@@ -43,6 +47,7 @@ class PodLife:
     deletion: _Deletion | None = None
     is_updated: bool = False
     created_us: int | None = None
+    created_seq: int | None = None
 
     @property
     def pending_us(self) -> int:
@@ -56,20 +61,18 @@ class PodLife:
 
 
 class PodLives:
-    """The lives of the pods to which something happens in `state`, a fork of `source`. A name can have several.
-
-    `failed` has the pods and Jobs that fail, which a later deletion would hide.
-    """
+    """The lives of the pods to which something happens in `state`, a fork of `source`. A name can have several."""
 
     def __init__(self, source: Simulation, state: Simulation) -> None:
         self._source, self._state = source, state
         self.by_name: dict[str, list[PodLife]] = {}
-        self.failed: set[ObjectKey] = set()
+        self.failed: set[ObjectKey] = set()  # pods and Jobs, whose later deletion would hide that
+        self.requeued: set[str] = set()  # the pods that leave Unschedulable or their gate
 
     def observe(self, event: Event) -> None:
         match change := event.happening:
             case ObjectAdded(object_kind="Pod"):
-                self._note_creation(change, event.at_us)
+                self._note_creation(change, event)
             case CycleFinished() if change.decision["outcome"] == "bound":
                 for life in self.track(change.pod)[-1:]:
                     life.node, life.bound_us = change.decision["node"], event.at_us
@@ -90,6 +93,8 @@ class PodLives:
             case ObjectPatched(object_kind="Pod") if is_in_place_patch(change.patch):
                 for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
                     life.is_updated = True
+            case PodMoved() if change.source in _PARKED and change.target not in _PARKED:
+                self.requeued.add(change.pod)
 
     def track(self, name: str) -> list[PodLife]:
         """Return the lives of this name. A pod that was ending before the run has none."""
@@ -97,6 +102,11 @@ class PodLives:
             pod = self._source.pod(name)
             self.by_name[name] = [self._begin_life(pod)] if pod and is_active(pod) else []
         return self.by_name[name]
+
+    def forget_withdrawn(self, last_edit_seq: int) -> None:
+        """Drop the pods that were created before a change's last edit, and are deleted again without a disruption."""
+        for lives in self.by_name.values():
+            lives[:] = [life for life in lives if not _is_withdrawn(life, last_edit_seq)]
 
     def measure_waits(self) -> Counter[ObjectKey]:
         """Return the longest `pending_us` of each top-level owner."""
@@ -109,15 +119,20 @@ class PodLives:
         controller = find_pod_controller(self._state, pod, self._source)
         return PodLife(pod, controller, find_top_owner(self._state, controller, self._source), pod.node_name)
 
-    def _note_creation(self, change: ObjectAdded, at_us: int) -> None:
+    def _note_creation(self, change: ObjectAdded, event: Event) -> None:
         name = "/".join(key_of("Pod", change.manifest)[1:])
         life = self._begin_life(self._state.pod(name) or cast(Pod, decode("Pod", change.manifest)))
-        life.created_us, life.bound_us = at_us, at_us if life.node else None
+        life.created_us, life.created_seq, life.bound_us = event.at_us, event.seq, event.at_us if life.node else None
         self.track(name).append(life)
 
     def _note_deletion(self, change: ObjectDeleted | ObjectPatched, deletion: _Deletion) -> None:
         for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
             life.deletion = life.deletion or deletion
+
+
+def _is_withdrawn(life: PodLife, last_edit_seq: int) -> bool:
+    is_new = life.created_seq is not None and life.created_seq < last_edit_seq
+    return is_new and life.cause not in (None, "completed", "evicted", "preempted")
 
 
 def _fails_job(change: ObjectPatched) -> bool:

@@ -11,7 +11,6 @@ from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.pairs import RunPair
@@ -33,14 +32,6 @@ class NodeEnd(NamedTuple):
     @property
     def differs(self) -> bool:
         return bool(self.lost or self.gained) or (self.without is None) != (self.edited is None)
-
-
-def compare_node_ends(pair: RunPair) -> dict[str, NodeEnd]:
-    """Do `compare_nodes`, and add the nodes that do not differ."""
-    old, new = fork(pair.without.after), pair.edited.after
-    differing = compare_nodes(old, new)
-    ends = {info.name: NodeEnd(info, new.cluster.infos.get(info.name), Counter(), Counter()) for info in old.cluster}
-    return ends | differing
 
 
 def compare_nodes(old: Simulation, new: Simulation) -> dict[str, NodeEnd]:
@@ -75,7 +66,7 @@ def find_redrawn_owners(pair: RunPair) -> set[ObjectKey]:
     moved = {effect.owner for effect in effects} - {effect.owner for effect in effects if effect.fate != Fate.ELSEWHERE}
     if not moved:
         return set()
-    old, new = _list_bindings(pair.without), _list_bindings(pair.edited)
+    old, new = _group_bindings(pair.without), _group_bindings(pair.edited)
     return {owner for owner in moved if _is_redrawn(old[owner], new[owner])}
 
 
@@ -89,11 +80,14 @@ def _is_redrawn(old: list[_Binding], new: list[_Binding]) -> bool:
     return bool(pairs) and all(was.node in now.tied for was, now in pairs)
 
 
-def _list_bindings(run: ForecastRun) -> defaultdict[ObjectKey, list[_Binding]]:
+def list_bindings(run: ForecastRun) -> list[CycleFinished]:
+    cycles = (event.happening for event in run.events if isinstance(event.happening, CycleFinished))
+    return [cycle for cycle in cycles if cycle.decision["outcome"] == "bound"]
+
+
+def _group_bindings(run: ForecastRun) -> defaultdict[ObjectKey, list[_Binding]]:
     bindings = defaultdict(list)
-    for event in run.events:
-        cycle = event.happening
-        if isinstance(cycle, CycleFinished) and cycle.decision["outcome"] == "bound":
-            for life in run.lives.by_name[cycle.pod][-1:]:
-                bindings[life.owner].append(_Binding(cycle.decision["node"], tuple(cycle.decision.get("tied", ()))))
+    for cycle in list_bindings(run):
+        for life in run.lives.by_name[cycle.pod][-1:]:
+            bindings[life.owner].append(_Binding(cycle.decision["node"], tuple(cycle.decision.get("tied", ()))))
     return bindings

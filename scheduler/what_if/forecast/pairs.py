@@ -17,17 +17,12 @@ from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.what_if.admission.reviews import has_reviewers
 from scheduler.what_if.downtime import find_node_failures, record_downtime
 from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
-from scheduler.what_if.forecast.differences import Differences, Fate
+from scheduler.what_if.forecast.differences import LOSS_CAUSES, Differences
 from scheduler.what_if.forecast.runs import ForecastRun, UneditedBaseline
 from scheduler.what_if.result import FAILING, WorkloadResult, decide_verdict
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, needs_copy
 from scheduler.what_if.unchecked import ADMISSION_INPUTS
 
-_LOSSES = {
-    Fate.UNPLACED: "It never gets a node.",
-    Fate.PREEMPTED: "Preempted, and no controller recreates it.",
-    Fate.EVICTED: "Evicted, and no controller recreates it.",
-}
 _NOT_REPLACED = Caveat.unknown("unknown-controller", "Its controller is not simulated, so its pods are not replaced.")
 
 
@@ -50,10 +45,15 @@ class PlannedEdit(NamedTuple):
     fixed: Collection[ObjectKey] = ()
 
 
-def forecast_edit(edit: PlannedEdit, max_steps: int, progress: Progress | None = None) -> "RunPair":
-    """Return the runs as Run would play them. Their result is `unknown` if another order of pods would spoil it."""
-    pair = RunPair(edit, max_steps, progress)
-    others = (RunPair(edit, max_steps, progress, seed, pair) for seed in (SMALLEST_FIRST, LARGEST_FIRST))
+def forecast_edit(
+    edit: PlannedEdit, max_steps: int, progress: Progress | None = None, last_edit_seq: int = 0
+) -> "RunPair":
+    """Return the runs as Run would play them. Their result is `unknown` if another order of pods would spoil it.
+
+    Of several edits, the last begins at event `last_edit_seq`.
+    """
+    pair = RunPair(edit, max_steps, progress, last_edit_seq=last_edit_seq)
+    others = (RunPair(edit, max_steps, progress, seed, pair, last_edit_seq) for seed in (SMALLEST_FIRST, LARGEST_FIRST))
     if pair.may_depend_on_ties and any(other.result.verdict != "ok" for other in others):
         pair.result.verdict = "unknown"
         pair.result.add_caveats(TIES)
@@ -87,6 +87,7 @@ class RunPair:
         progress: Progress | None,
         seed: int = 0,
         first: "RunPair | None" = None,
+        last_edit_seq: int = 0,
     ) -> None:
         self.edited = ForecastRun(edit.before, edit.load_facts, max_steps, progress, seed)
         self.targets, runs = edit.targets, [self.edited]
@@ -114,6 +115,8 @@ class RunPair:
         for key, summary in self.baseline.replicas.items():
             if summary.owner in edit.fixed and self.edited.after.cluster.get(*key):
                 self.assessment.required.setdefault(key, "recovers")
+        if last_edit_seq > edit.before.seq + 1:
+            self.edited.lives.forget_withdrawn(last_edit_seq)
         self.differences = Differences(self.without, self.edited, self.assessment.required, self._list_reviewed())
         self._prepare_assessment()
         task = self.assessment.finish()
@@ -174,11 +177,11 @@ class RunPair:
         result, state = self.result, self.edited.after
         judged = {row.key for row in result.workloads if row.status in (*FAILING, "unknown")}
         for effect in () if self.edited.is_exhausted else self.differences.effects:
-            is_lost = effect.fate in _LOSSES and effect.owner not in self.assessment.edited
+            is_lost = effect.fate in LOSS_CAUSES and effect.owner not in self.assessment.edited
             if is_lost and effect.owner[0] == "Pod" and effect.owner not in judged:
                 result.workloads = [row for row in result.workloads if row.key != effect.owner]
                 result.workloads.append(
-                    WorkloadResult(*effect.owner, 1, 0, 1, "down", _LOSSES[effect.fate], health=Health.DOWN)
+                    WorkloadResult(*effect.owner, 1, 0, 1, "down", LOSS_CAUSES[effect.fate], health=Health.DOWN)
                 )
         lives = (life for life in self.differences.own_lives if life.deletion and life.cause != "owner deleted")
         lost = (life for life in lives if needs_copy(state, life.pod))

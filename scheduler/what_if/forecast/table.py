@@ -1,25 +1,30 @@
 """The one list of differences between two runs, by workload and node. Words, colours and badges only render it."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
 from typing import NamedTuple, cast
 from weakref import WeakKeyDictionary
 
-from scheduler.analysis.caveats import format_parts, format_shared
+from scheduler.analysis.caveats import Level, format_parts, format_shared, select_level
 from scheduler.analysis.health import Health
 from scheduler.analysis.lives.causes import describe_eviction
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.partial_gangs import discount_gangs
 from scheduler.analysis.stuck_pods import explain_stuck_pods, list_stuck_deletions
+from scheduler.analysis.workload_changes import WorkloadChange
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, list_short_workloads, summarize_workloads
-from scheduler.engine.formatting import join_sentences
+from scheduler.engine.formatting import join_sentences, list_some
 from scheduler.engine.objects import Node, ObjectKey
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.node_conditions import measure_toleration
+from scheduler.what_if.assessment import MAX_DOUBTED, explain_shortfall, explain_stateful_loss
+from scheduler.what_if.autoscalers import judge_no_node
 from scheduler.what_if.fit_errors import describe_cause, explain_fit_errors
-from scheduler.what_if.forecast.differences import Differences, Effect, Fate
+from scheduler.what_if.forecast.differences import LOSS_CAUSES, Differences, Effect, Fate
 from scheduler.what_if.forecast.lives import PlayedRun, PodLife
 from scheduler.what_if.forecast.node_ends import NodeEnd, compare_nodes, find_redrawn_owners
 from scheduler.what_if.forecast.pairs import RunPair
@@ -60,24 +65,23 @@ class Preemption(NamedTuple):
 
 @dataclass
 class Row:
-    """A top-level owner at the ends of the runs `without` the edit and with it. `moves` counts pods by node.
-
-    It `is_unseen` if it fails only in a real cluster. `reason` and `explanation` are sentences.
-    """
+    """A top-level owner at the ends of the runs `without` the change and with it."""
 
     owner: ObjectKey
     without: WorkloadSummary | None
     edited: WorkloadSummary | None
-    moves: list[tuple[str, int]]
+    moves: list[tuple[str, int]]  # pods gained or lost, by node
     rank: Rank = Rank.INCIDENTAL
     effects: list[Effect] = field(default_factory=list)
     preemptions: list[Preemption] = field(default_factory=list)
-    reason: str = ""
-    explanation: str = ""
+    reason: str = ""  # sentences with markup
+    explanation: str = ""  # says more than `reason`
     is_harmed: bool = False
-    is_unseen: bool = False
-    is_interrupted: bool = False
+    is_unseen: bool = False  # whether it fails only in a real cluster
+    is_interrupted: bool = False  # whether it has no ready pod for a while
     has_failed: bool = False
+    down_seconds: int = 0  # of an interruption, until a new pod has a node
+    recovers: bool = False  # whether it lacks some of its pods for a while; only a forecast knows
 
     @property
     def ready_without(self) -> str:
@@ -98,12 +102,13 @@ class Row:
 
 @dataclass
 class Table:
-    """`ends` has the nodes that differ. `short` counts all workloads that end short of pods, whatever the cause."""
+    """The result of a change: that of its forecast, or that of its run."""
 
-    rows: list[Row]
-    ends: dict[str, NodeEnd]
-    short: int
+    rows: list[Row]  # the worst first
+    ends: dict[str, NodeEnd]  # the nodes that differ
+    short: int  # all workloads that end short of pods, whatever the cause
     stuck: str = ""  # a clause about the deleted pods that stay Terminating
+    requeued: Sequence[ObjectKey] = ()  # the pods that get another attempt because of the change, and stay Pending
 
 
 _tables: WeakKeyDictionary[RunPair, Table] = WeakKeyDictionary()
@@ -136,6 +141,9 @@ def _build_forecast_table(pair: RunPair) -> Table:
         if workload.status in FAILING and workload.is_short:
             row = builder.rows[workload.key]
             row.is_unseen = row.edited is not None and row.edited.health is Health.WHOLE
+    doubted = {caveat.subject.key for caveat in select_level(pair.result.caveats, Level.UNKNOWN) if caveat.subject}
+    doubted |= {workload.key for workload in pair.result.workloads if workload.status == "unknown"}
+    builder.add_harm(doubted=doubted)
     for blocker in reversed(pair.result.blockers):
         if blocker.key[0] != "Node":
             row = builder.get_row(find_top_owner(pair.edited.after, blocker.key))
@@ -150,6 +158,7 @@ class TableBuilder:
         old, self._state = fork(without.after), fork(edited.after)  # requests share the runs
         self._lives, self._old_state = edited.lives, without.after
         self._failed = edited.lives.failed - without.lives.failed
+        self._requeued = edited.lives.requeued - without.lives.requeued
         self._old = discount_gangs(old, summarize_workloads(old))
         self._new = discount_gangs(self._state, summarize_workloads(self._state))
         self._ends = compare_nodes(old, self._state)
@@ -191,12 +200,17 @@ class TableBuilder:
                 assert victim.deletion is not None
                 row.preemptions.append(Preemption(victim, next(reversed(self._lives.track(victim.deletion.by)), None)))
                 row.reason = "Preempted."
-        for life in disrupted[row.owner, "evicted"][:1] if row.rank is Rank.MOVED else ():
-            assert life.deletion is not None
-            node = cast(Node | None, self._state.cluster.get("Node", "", life.node))
-            row.reason = "Evicted."
-            if node and (node.spec.unschedulable or measure_toleration(life.pod, node.taints) is not None):
-                row.reason = f"{describe_eviction(life.pod, node, life.deletion.at_us, has_waited=True)}."
+        if row.rank is Rank.MOVED and (evicted := disrupted[row.owner, "evicted"]):
+            causes = sorted(map(self._explain_eviction, {life.node: life for life in evicted}.values()))
+            row.reason = f"{list_some(causes, 2)}." if all(causes) else "Evicted."
+
+    def _explain_eviction(self, life: PodLife) -> str:
+        """Return a clause about the pod's node, or "" if that no longer shows the cause."""
+        assert life.deletion is not None
+        node = cast(Node | None, self._state.cluster.get("Node", "", life.node))
+        if node and (node.spec.unschedulable or measure_toleration(life.pod, node.taints) is not None):
+            return describe_eviction(life.pod, node, life.deletion.at_us, has_waited=True)
+        return ""
 
     def add_verdict(self, workload: WorkloadResult) -> None:
         """Call this after `add_effects`."""
@@ -207,11 +221,36 @@ class TableBuilder:
             row.reason = join_sentences(row.reason if is_preempted else "", describe_cause(workload))
             row.explanation = explain_fit_errors(workload.explanation) if workload.reason else ""
         elif workload.down_seconds is not None and len(workload.controllers) <= 1:
-            row = self.get_row(workload.key)
-            row.rank, row.is_interrupted = min(row.rank, Rank.INTERRUPTED), True
-            row.reason = join_sentences(row.reason, "It has no ready pod for a while.")
+            self.add_downtime(workload.key, workload.down_seconds)
+        elif workload.status == "recovers" and workload.key in self.rows:
+            self.rows[workload.key].recovers = workload.after <= workload.before and not workload.is_short
         if workload.status == "unknown":
             self.get_row(workload.key).reason = format_parts(workload.list_cause_parts(), format_shared)
+
+    def add_downtime(self, owner: ObjectKey, seconds: int) -> None:
+        row = self.get_row(owner)
+        row.rank, row.is_interrupted, row.down_seconds = min(row.rank, Rank.INTERRUPTED), True, seconds
+        row.reason = join_sentences(row.reason, "No ready pod for a while.")
+
+    def add_harm(self, *, required: Iterable[ObjectKey] = (), doubted: Container[ObjectKey] = ()) -> None:
+        """Mark and explain the rows that end worse off, unless a verdict has already failed or `doubted` them.
+
+        As in a verdict, each pod of a `required` workload, such as an updated one, needs a node.
+        """
+        ends = (self._new[key] for key in required if key in self._new)
+        failing = {self.get_row(end.key).owner for end in ends if end.health.is_short and (end.missing or end.pending)}
+        rows = [row for row in self.rows.values() if not (row.is_harmed or row.owner in doubted)]
+        rows = [row for row in rows if row.owner in failing or _is_harmed(row)]
+        lost = list_lost_nodes(self._state) if rows else set()
+        for number, row in enumerate(rows):
+            verdict = WorkloadResult(*row.owner, 0, 0, 0, is_harmed=True)
+            if (end := row.edited) is None:
+                verdict.cause = next(LOSS_CAUSES[effect.fate] for effect in row.effects if effect.fate in LOSS_CAUSES)
+            else:
+                no_node = judge_no_node(self._state, end.pending[-1]) if end.pending and number < MAX_DOUBTED else None
+                explain_shortfall(self._state, row.owner, end, no_node, lost).copy_to(verdict)
+                explain_stateful_loss(verdict, end, lost)
+            self.add_verdict(verdict)
 
     def finish(self) -> Table:
         for owner in self._failed:
@@ -221,7 +260,8 @@ class TableBuilder:
         rows = sorted((row for row in self.rows.values() if not self._only_changes_owner(row)), key=_order_row)
         short = len(list_short_workloads(self._new.values())) if any(row.is_harmed for row in rows) else 0
         stuck = explain_stuck_pods(self._state, self._stuck) if self._stuck else ""
-        return Table(rows, self._ends, short, stuck)
+        requeued = filter(None, map(self._state.pod, sorted(self._requeued)))
+        return Table(rows, self._ends, short, stuck, [get_key("Pod", pod) for pod in requeued if not pod.node_name])
 
     def _only_changes_owner(self, row: Row) -> bool:
         """Return whether one run lacks the owner, but has all its pods in place, as after `--cascade=orphan`."""
@@ -230,6 +270,12 @@ class TableBuilder:
             return False
         twins = ((pod, other.pod(pod.key)) for pod in summary.pods)
         return all(twin and is_active(twin) and (twin.uid, twin.spec) == (pod.uid, pod.spec) for pod, twin in twins)
+
+
+def _is_harmed(row: Row) -> bool:
+    if row.edited is None:
+        return row.owner[0] == "Pod" and any(effect.fate in LOSS_CAUSES for effect in row.effects)
+    return WorkloadChange(row.without or WorkloadSummary(row.owner), row.edited).is_set_back
 
 
 def _count_pods(summary: WorkloadSummary | None) -> tuple[int, int, int]:

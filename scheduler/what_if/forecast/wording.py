@@ -18,12 +18,11 @@ from scheduler.engine.formatting import (
 )
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.edit_outcome import EditOutcome, has_only_cuts, judge_outcome, list_caveat_texts
-from scheduler.what_if.forecast.headlines import describe_rest, describe_rows, group_rows
+from scheduler.what_if.forecast.headlines import describe_rest, describe_rows, order_groups
+from scheduler.what_if.forecast.node_ends import list_bindings
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.forecast.reasons import explain_doubt, make_clause
 from scheduler.what_if.forecast.remarks import describe_context, list_remarks
-from scheduler.what_if.forecast.runs import ForecastRun
-from scheduler.what_if.forecast.table import Rank, Row, get_table, select_effects
+from scheduler.what_if.forecast.table import get_table, select_effects
 from scheduler.what_if.result import describe_launches
 from scheduler.what_if.tense import Tense
 
@@ -65,24 +64,10 @@ def list_affected_owners(pair: RunPair) -> list[ObjectKey]:
     return list(dict.fromkeys(effect.owner for effect in select_effects(pair)))
 
 
-def _order_groups(pair: RunPair) -> list[list[Row]]:
-    """After any harm come the pods that the edit was tried for, and of those first the ones that it places."""
-    harms, intended, others = [], [], []
-    for rows in group_rows(get_table(pair)):
-        if rows[0].rank < Rank.MOVED:
-            harms.append(rows)
-            continue
-        if own := [row for row in rows if row.owner in pair.targets]:
-            intended.append(own)
-        if rest := [row for row in rows if row.owner not in pair.targets]:
-            others.append(rest)
-    return [*harms, *sorted(intended, key=lambda rows: rows[0].rank is not Rank.PLACED), *others]
-
-
 def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
     """Return the heading and the details."""
     table, result, caveats = get_table(pair), pair.result, list_caveat_texts(pair.result)
-    clauses = [describe_rows(table, rows, tense) for rows in _order_groups(pair)]
+    clauses = [describe_rows(table, rows, tense) for rows in order_groups(table, pair.targets)]
     if result.blockers:
         clauses.insert(0, describe_blockers(pair, tense))
     launches = describe_launches(result.launches, tense=tense)
@@ -130,42 +115,30 @@ def list_causes(pair: RunPair) -> list[str]:
 
 
 def _write_reason(pair: RunPair) -> str:
-    groups = _order_groups(pair)
+    """Return the sentences that explain the heading, or "" if it needs none, or its subjects have different causes."""
+    groups = order_groups(get_table(pair), pair.targets)
     if pair.result.verdict == "unknown":
-        if not groups or _doubts_only_gates(pair):
-            return ""
-        return explain_doubt(pair, {row.owner for row in groups[0]})
+        return list_caveat_texts(pair.result)[0] if groups and not _doubts_only_gates(pair) else ""
     if pair.result.verdict == "ok":
         remarks = get_table(pair).stuck, *list_remarks(pair, Tense.CONDITIONAL)
-        return next(filter(None, map(make_clause, remarks)), "")
-    if pair.assessment.stuck_pods:  # the heading has the reason
-        return ""
+        return next((f"{capitalize(remark)}." for remark in remarks if remark), "")
     reasons = {blocker.cause for blocker in pair.result.blockers} or {row.reason for rows in groups[:1] for row in rows}
-    return make_clause(reasons.pop()) if len(reasons) == 1 else ""
+    return reasons.pop() if len(reasons) == 1 and not pair.assessment.stuck_pods else ""  # the heading explains those
 
 
 def _describe_no_effect(pair: RunPair, tense: Tense) -> str:
     table = get_table(pair)
-    if not table.rows and _list_choices(pair.edited) != _list_choices(pair.without):
+    old, new = (list_bindings(run) if not table.rows else [] for run in (pair.without, pair.edited))
+    if _select_choices(old) != _select_choices(new):
         return f"pods of the same workload {tense.inflect('trade')} nodes"
-    if not table.rows and _is_reordered(pair):
+    without, edited = ([cycle.pod for cycle in cycles] for cycles in (old, new))
+    if without != edited and sorted(without) == sorted(edited):
         return f"the same pods {tense.inflect('be', 2)} scheduled in another order"
     return describe_rest(table, tense)
 
 
-def _is_reordered(pair: RunPair) -> bool:
-    without, edited = (_list_bound_pods(run) for run in (pair.without, pair.edited))
-    return without != edited and sorted(without) == sorted(edited)
-
-
-def _list_bound_pods(run: ForecastRun) -> list[str]:
-    cycles = (event.happening for event in run.events if isinstance(event.happening, CycleFinished))
-    return [cycle.pod for cycle in cycles if cycle.decision["outcome"] == "bound"]
-
-
-def _list_choices(run: ForecastRun) -> list[tuple[str, str]]:
+def _select_choices(cycles: list[CycleFinished]) -> list[tuple[str, str]]:
     """Return each pod and node for which a user has overruled the draw of a tie."""
-    cycles = (event.happening for event in run.events if isinstance(event.happening, CycleFinished))
     return [(cycle.pod, cycle.decision["node"]) for cycle in cycles if cycle.decision.get("overruled_node")]
 
 

@@ -303,7 +303,7 @@ export class NodeRows extends HTMLElement {
       });
       return { ...joined, nodes: joined.nodes.map((node) => this.places.arrangePods(node)) };
     }
-    if (hasPanel) return { ...abridge(view, 0, ''), title: reconcile.heading };
+    if (hasPanel) return { ...abridge(view, 0, ''), title: reconcile?.heading ?? 'Since the edit' };
     return form === 'dock' ? abridge(view, countDockRows(view, this.picture.room), ui.find.trim()) : view;
   }
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from dashboard.board.edits import forecast_progress
+from dashboard.compat import forecast_waits
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.services import forecasts
@@ -21,7 +21,7 @@ FORECAST = [f"edits/forecast/{name}.json" for name in ("bricks", "lanes")]
 
 @pytest.fixture(autouse=True)
 def short_on_any_machine(monkeypatch):
-    monkeypatch.setattr(forecast_progress, "_SHORT_SECONDS", 60)
+    monkeypatch.setattr(forecast_waits, "_SHORT_SECONDS", 60)
 
 
 @pytest.fixture
@@ -78,7 +78,7 @@ def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
 
 @pytest.mark.slow
 def test_a_long_forecast_is_awaited_and_then_brings_its_parts(ann, cluster, monkeypatch):
-    monkeypatch.setattr(forecast_progress, "_SHORT_SECONDS", 0)
+    monkeypatch.setattr(forecast_waits, "_SHORT_SECONDS", 0)
     client, addresses = log_in(ann), list_addresses(deploy(ann, cluster))
     line, parts = load_status(client, addresses)
     assert "data-awaits-forecast" in line

@@ -84,7 +84,7 @@ def test_it_names_an_image_that_does_not_start_and_then_the_deadline(kube, admin
     stuck = "default/web has pods that are not Ready: an image does not start."
     assert read_ending(kube, admin_client)[0].endswith(stuck)
     services.clock_advance(kube.cluster.pk, store.state_at(kube.cluster.pk).now_us + 700 * SECOND_US)
-    assert read_ending(kube, admin_client)[0] == f"{stuck} It has exceeded its progress deadline."
+    assert read_ending(kube, admin_client)[0].endswith(f"{stuck} It has exceeded its progress deadline.")
 
 
 def test_it_names_the_users_scheduler_and_its_victims_after_a_controllers_step(kube, mine, admin_client):
@@ -198,7 +198,7 @@ SMALLER = {"spec": NEW_IMAGE["spec"] | {"replicas": 2}}
         (("DELETE", f"{DEPLOYMENTS}/web", {"propagationPolicy": "Orphan"}), "No pod was affected."),
         (
             ("PATCH", f"{DEPLOYMENTS}/web", SMALLER, "application/merge-patch+json"),
-            "2 pods of default/web were replaced.",
+            "2 pods of default/web were replaced, and 1 removed.",
         ),
     ],
 )

@@ -40,13 +40,13 @@ def test_an_update_has_the_values_that_fit_and_are_not_sensitive(kube, cluster):
         (NODE, {"spec": {"taints": [taint]}}, "Tainted `node-1` with repair=disk:NoExecute"),
         (NODE, {"spec": {"taints": None}}, "Removed taint repair=disk:NoExecute from `node-1`"),
         (NODE, {"metadata": {"labels": {"disk": "ssd"}}}, "Labelled `node-1` disk=ssd"),
-        (NODE, {"metadata": {"labels": {"a": "b", "c": "d" * 50}}}, "Labelled `node-1` a=b and 1 more"),
+        (NODE, {"metadata": {"labels": {"a": "b", "c": "d" * 50}}}, "Changed `node-1`: labels"),
         (WEB, {"metadata": {"annotations": {"a": "b"}}, "spec": {"replicas": 8}}, "Scaled `default/web` from 2 to 8"),
         (WEB, change_container(resources={"requests": {"cpu": "4"}}), "Changed `default/web`: cpu 2 → 4"),
         (WEB, change_container(image="`a`**b**"), "Changed `default/web`: image app:1 → ab"),
         (WEB, change_container(image="a" * 50), "Changed `default/web`: image"),
-        (WEB, change_container(env=[{"name": "KEY", "value": "secret"}]), "Changed `default/web`: containers"),
-        (WEB, change_pods(nodeSelector={"disk": "ssd"}), "Changed `default/web`: node selector none → disk=ssd"),
+        (WEB, change_container(env=[{"name": "KEY", "value": "secret"}]), "Added env[KEY] to `default/web`"),
+        (WEB, change_pods(nodeSelector={"disk": "ssd"}), "Changed `default/web`: nodeSelector.disk none → ssd"),
         (WEB, {"spec": {"template": {"metadata": restart}}}, "Started a restart of `default/web`"),
     ]:
         require_success(kube.patch(path, patch))

@@ -8,6 +8,7 @@ import yaml
 
 from scheduler import store
 from scheduler.analysis.workloads import summarize_workloads
+from scheduler.compat.purpose_reports import report_purpose
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.models.what_if import WhatIfJob
@@ -15,7 +16,7 @@ from scheduler.selectors.problems import get_audit
 from scheduler.services import forecasts, what_if
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.imports import DEMOS
-from scheduler.services.purposes import describe_assumptions, report_purpose
+from scheduler.services.purposes import describe_assumptions
 from scheduler.services.undo import undo_to
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, list_steps

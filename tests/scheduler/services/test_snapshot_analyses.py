@@ -8,7 +8,7 @@ from django.core.management import call_command
 
 from scheduler import store
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
-from scheduler.services import forecasts, snapshot_analyses, steps
+from scheduler.services import forecasts, remaining_steps, snapshot_analyses
 from scheduler.store.visibility import limit_values
 from tests.dashboard.board.edits.editing import LARGE, import_objects
 from tests.dashboard.board.edits.forecasting import get_last_edit, import_production
@@ -42,7 +42,7 @@ def cluster(tmp_path):
 
 def forecast_in_new_process(cluster):
     forecasts._unsimulated.clear()
-    steps._facts.clear()
+    remaining_steps._facts.clear()
     store.forget()
     edit = get_last_edit(cluster)
     pair = forecasts.play_edits(cluster, [edit])

@@ -39,7 +39,7 @@ export class StatusView extends HTMLElement {
       if (!isTransport(target)) this.disclosure.open = false;
       return;
     }
-    if (target.closest('.marker')) this.disclosure.open = !this.disclosure.open;
+    if (target.closest('.marker, [data-opens-details]')) this.disclosure.open = !this.disclosure.open;
     const button = target.closest('[data-status]:not([aria-disabled])');
     if (!button) return;
     event.preventDefault();

@@ -10,6 +10,7 @@ from scheduler.manifests.sources import Source
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
 from scheduler.services import cluster_branch, forecasts
+from scheduler.services.edit_marks import mark_snapshot
 from scheduler.services.imports import cluster_import
 from scheduler.services.runs import run_to_end
 from tests.scheduler.playing import list_decisions, patch
@@ -75,3 +76,9 @@ def import_production():
 
 def list_steps(events):
     return [(event.seq, event.at_us, event.kind) for event in events], list_decisions(events)
+
+
+def begin_change(cluster):
+    """Make the edits so far part of the snapshot, so that the next one has a result of its own without a run."""
+    cluster.refresh_from_db()
+    mark_snapshot(cluster)

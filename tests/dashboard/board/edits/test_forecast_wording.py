@@ -4,6 +4,7 @@ import msgspec
 import pytest
 
 from scheduler import services
+from scheduler.compat.forecast_reasons import make_clause
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if_tasks
 from scheduler.services.imports import DEMOS
@@ -11,7 +12,6 @@ from scheduler.services.workloads import workloads_scale
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
-from scheduler.what_if.forecast.reasons import make_clause
 from scheduler.what_if.tense import Tense
 from tests.dashboard.board.edits.editing import WEB, import_objects
 from tests.dashboard.board.edits.forecasting import forecast_last
@@ -38,7 +38,7 @@ def test_a_cordon_is_the_reason_and_keeps_the_case_of_its_node():
     assert read_words(tour) == (
         "`shop/report` would stay Pending.",
         "`shop/report` stayed Pending.",
-        "node-b3 is cordoned",
+        "node-b3 is cordoned.",
     )
 
 
@@ -47,8 +47,8 @@ def test_a_cordon_is_the_reason_and_keeps_the_case_of_its_node():
     ("fields", "heading", "reason"),
     [
         ({"cpu": "1"}, "`default/new` would go to `a`.", ""),
-        ({"cpu": "9"}, "`default/new` would stay Pending.", "insufficient cpu (no node is large enough)"),
-        ({"cpu": "4"}, "`default/new` would stay Pending.", "insufficient cpu"),
+        ({"cpu": "9"}, "`default/new` would stay Pending.", "Insufficient cpu (no node is large enough)."),
+        ({"cpu": "4"}, "`default/new` would stay Pending.", "Insufficient cpu."),
         ({"schedulerName": "volcano"}, "No forecast: `volcano` decides where 1 pod goes.", ""),
     ],
 )
@@ -65,7 +65,7 @@ def test_victims_share_a_clause_with_their_preemptor(tmp_path):
     assert read_words(cluster) == (
         "`default/big` (priority 9) would **preempt** `default/p` and `default/q` (priority 0) on `a`.",
         "`default/big` (priority 9) **preempted** `default/p` and `default/q` (priority 0) on `a`.",
-        "Preempted by default/big, and no controller recreates it",
+        "Preempted by default/big, and no controller recreates it.",
     )
 
 
@@ -100,7 +100,7 @@ def test_a_drain_that_kubectl_refuses_blames_none_of_the_pods_that_could_leave(t
     assert read_words(cluster) == (
         "The drain of `a` would not start.",
         "The drain of `a` did not start.",
-        "kubectl refuses pods with emptyDir data",
+        "kubectl refuses pods with emptyDir data.",
     )
 
 
@@ -128,7 +128,7 @@ def test_an_autoscalers_nodes_are_a_condition_before_the_run_and_a_fact_after_it
 def test_a_shortage_names_its_subset_when_another_subsets_node_has_room():
     cluster = DEMOS["rollout"]()
     workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 13)
-    assert read_words(cluster)[2] == "insufficient cpu in subset elastic-pool"
+    assert read_words(cluster)[2] == "Insufficient cpu in subset elastic-pool."
 
 
 @pytest.mark.parametrize("pods", [1, 2])
@@ -150,6 +150,10 @@ def test_every_fate_says_would_only_before_the_run(pods):
 )
 def test_a_reason_is_a_whole_text_or_nothing(text, clause):
     assert make_clause(text) == clause
+
+
+def test_the_reason_that_an_earlier_release_stored_becomes_a_sentence():
+    assert EditOutcome("fails", "", reason="insufficient cpu").explanation == "Insufficient cpu."
 
 
 def test_a_forecast_that_an_earlier_release_stored_has_no_words_for_after_the_run():

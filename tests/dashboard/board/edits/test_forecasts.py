@@ -22,7 +22,7 @@ from scheduler.what_if.forecast.differences import Effect, Fate
 from tests import twins
 from tests.agreement.change_cases import generate_case
 from tests.dashboard.board.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
-from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
@@ -179,6 +179,7 @@ def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_
 @pytest.mark.slow
 def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(cluster, browser):
     workloads_scale(cluster.pk, [WEB], 2)
+    begin_change(cluster)
     services.nodes_cordon(cluster.pk, ["a"])
     assert re.search("No workload would gain or lose a pod.*Use keyed draws", fetch_status_text(browser, "test"))
     browser.post("/c/test/edits/draws/")
@@ -208,7 +209,7 @@ def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
     page = browser.post("/admin/scheduler/node/", fields, follow=True)
     address = re.search(r'data-forecast="([^"]+)"', page.text)[1].replace("&amp;", "&")
     workloads_scale(cluster.pk, [WEB], 1)  # a later edit is not part of it
-    assert "8 pods of default/web would go to 2 new nodes." in strip_tags(browser.get(address).text)
+    assert "Edits 1 to 3 together: 16 pods of default/web would go to 4 nodes." in strip_tags(browser.get(address).text)
 
 
 @pytest.mark.slow

@@ -26,7 +26,7 @@ def import_web(tmp_path, unavailable=1, **metadata):
         (
             1,
             " It breaks the disruption budget of default/web.",
-            "default/web would be below its disruption budget for a while",
+            "`default/web` would be below its disruption budget for a while.",
         ),
         (2, "", ""),
     ],

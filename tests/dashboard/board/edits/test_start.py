@@ -188,7 +188,7 @@ def test_undo_of_an_earlier_edit_repeats_the_later_ones_as_edits(cluster, browse
     restore(browser, cluster, f"only-{edits[1].first_seq}")
     log = read_log(cluster)
     assert list_actions(cluster) == ["Add a", "Add default/one", "Add default/two"]
-    assert (log.start_seq, log.reversal.text) == (cluster.seq, "“Add b” is undone, with the steps after it.")
+    assert (log.start_seq, log.reversal.text) == (cluster.seq, "“Add: b” is undone, with the steps after it.")
     restore(browser, cluster, f"only-{log.edits[1].first_seq}")
     assert list(store.state_at(cluster.pk).pods) == ["default/two"]
     restore(browser, cluster, "reversal")

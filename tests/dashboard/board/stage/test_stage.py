@@ -60,7 +60,7 @@ def test_added_pods_change_no_layout(admin_client):
 def test_a_run_rests_on_a_preemption_else_a_waiting_pod_else_the_last_placement(admin_client):
     cluster = a_cluster(1, 0, 0, "demo")
     edits = [
-        ([a_pod("a", cpu="3"), a_pod("b", cpu="0")], ("b", "bound")),
+        ([a_pod("a", cpu="3"), a_pod("b", cpu="0")], ("a", "bound")),  # the headline names it first
         ([a_pod("huge", cpu="9"), a_pod("small", cpu="0")], ("huge", "unschedulable")),
         ([a_pod("urgent", cpu="3", priority=9)], ("urgent", "unschedulable")),
     ]

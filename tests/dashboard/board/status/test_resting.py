@@ -1,13 +1,11 @@
 """The board's status line before any step, and when a run ends on the picture of the cluster."""
 
-import re
-
 import pytest
 
 from scheduler import services
 from scheduler.services.imports import DEMOS
 from tests.dashboard.board.edits.forecasting import finish_run
-from tests.dashboard.board.frames.fetching import fetch_status
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status
 from tests.dashboard.board.status.status_line import read_sentence, read_text
 from tests.scheduler.builders import a_pod
 
@@ -104,9 +102,11 @@ def test_only_the_cycle_of_a_bare_pod_ends_a_run_in_the_sentence(admin_client, h
     assert "default/web goes to" in (note if has_controller else sentence)
 
 
-def test_a_run_ends_on_its_preemption_and_names_that_earlier_cycle(admin_client):
+def test_a_run_ends_on_the_preemption_of_the_pod_that_its_line_names(admin_client):
     finish_run(services.cluster_create("test", [ZONED[0], BUSY[0], a_pod("urgent", cpu="2", priority=9)]))
-    assert re.search(r"Cycle 1 · .*default/urgent.*preempt", " ".join(read_line(admin_client)))
+    assert "default/urgent" in " ".join(read_line(admin_client))
+    cycle = fetch_frame(admin_client, "test")["cycle"]
+    assert (cycle["number"], cycle["pod"], cycle["outcome"]) == (1, "default/urgent", "unschedulable")
 
 
 def test_undoing_the_only_edit_brings_the_figures_back(admin_client):

@@ -14,7 +14,7 @@ from scheduler.models import Cluster
 from scheduler.services import forecasts
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
-from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last
 from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.board.status.status_line import read_note, read_sentence, read_text
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -109,7 +109,7 @@ def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monk
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize(("cpu", "note"), [("900", "Edit 1: Add default/new. "), ("1m", "Next: ")])
+@pytest.mark.parametrize(("cpu", "note"), [("900", "Edit 1: Added default/new. "), ("1m", "Next: ")])
 def test_a_marker_in_the_past_comes_with_the_outcome_of_its_edit(cluster, admin_client, cpu, note):
     edited = services.object_create(cluster.pk, a_pod("new", cpu=cpu)).last_seq
     load_line(admin_client)
@@ -273,15 +273,16 @@ def test_the_forecast_the_end_and_the_admin_count_the_same_pending_pods(admin_cl
 @pytest.mark.slow
 def test_the_good_news_of_a_try_never_pushes_a_problem_out_of_the_line(cluster, admin_client):
     add_huge_pod(cluster)
+    begin_change(cluster)
     edit = services.object_create(cluster.pk, a_pod("late"))
     purpose = Purpose(targets=(Target(("Pod", "default", "late"), "default/late"),))
     cluster.edits.filter(first_seq=edit.first_seq).update(purpose=msgspec.to_builtins(purpose))
     finish_run(cluster)
     line = load_line(admin_client)
-    assert read_sentence(line) == "Added default/late. Since then, default/late is on a node."
+    assert read_sentence(line) == "Added default/late. Since then, default/late went to node-1."
     assert read_text(line, r'id="status-note" data-warns>(.*?)</p>').startswith("default/huge is Pending.")
     quiet = read_sentence(load_line(admin_client, "quiet"))
-    assert quiet == "The run has ended. default/huge is Pending. default/late is on a node."
+    assert quiet == "The run has ended. default/huge is Pending."
 
 
 def test_the_disclosure_gives_the_number_in_the_log_only_where_it_differs(cluster, admin_client):

@@ -1,4 +1,4 @@
-"""Finds the workloads that an edit has harmed from the end of its run, if no forecast has reached that end."""
+"""Deprecated: the workloads that an edit has harmed by the end of its run. Use `selectors.command_results`."""
 
 from datetime import datetime
 

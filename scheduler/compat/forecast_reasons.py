@@ -1,4 +1,4 @@
-"""Gives the reason for a forecast that is in doubt, in one short clause without markup."""
+"""Deprecated: the reason for a forecast that is in doubt, as one short clause. Use `EditOutcome.reason`."""
 
 from scheduler.analysis.caveat_codes import CAVEAT_GROUPS
 from scheduler.analysis.caveats import Level, select_level

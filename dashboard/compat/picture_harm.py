@@ -1,17 +1,24 @@
-"""The workloads that a cluster's latest edit harms, with their counts at one event."""
+"""The workloads that an edit harms, for the released routes of the picture."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from dashboard.board.picture.differences import render_groups, render_table
+from dashboard.board.picture.moments import Start, load_change_start
+from dashboard.board.picture.presenters import BoardPicture
 from dashboard.board.picture.workloads import recall_summaries
 from scheduler import store
 from scheduler.analysis.settling import Ending
+from scheduler.compat.harm_at_end import load_groups_at_end
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, recount_groups
 from scheduler.selectors.edit_effects import read_effects
-from scheduler.selectors.harm_at_end import load_groups_at_end
+from scheduler.services.latest_change import find_latest_change
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.table import get_table
+from scheduler.what_if.tense import Tense
 
 
 class Harm(NamedTuple):
@@ -37,3 +44,17 @@ def load_harm(cluster: Cluster, edit: Edit, seq: int) -> Harm:
 
 def _has_run_out(state: Simulation, edit: Edit) -> bool:
     return state.seq > edit.last_seq and state.open_cycle is None and Ending(state).is_reached(state)
+
+
+def add_harm(self: BoardPicture, harm: Harm) -> None:
+    self.moment, self.is_awaited = harm.moment, harm.is_awaited
+    if harm.groups:
+        self.harmed = render_groups(harm.groups, harm.moment)
+
+
+def load_start(cluster: Cluster, seq: int, edit: Edit | None) -> Start:
+    return load_change_start(cluster, find_latest_change(cluster, seq, None if edit else ()), seq)
+
+
+def render_differences(pair: RunPair) -> str:
+    return render_table(get_table(pair), Tense.CONDITIONAL)

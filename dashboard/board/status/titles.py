@@ -1,0 +1,57 @@
+"""Names the edits of the latest change for the status line."""
+
+from collections.abc import Callable, Sequence
+
+from dashboard.common.forecasts import ForecastBar
+from scheduler.engine.formatting import count, format_name, join_sentences
+from scheduler.engine.objects import ObjectKey
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.edits import EditLog
+from scheduler.services.changed_fields import ChangedField, make_plain
+from scheduler.services.edit_marks import group_commands
+from scheduler.services.edit_summaries import load_command_title, summarize_command
+
+_MAX_DETAILED = 5  # edits; the edits menu has the others
+_MAX_FIELDS = 40  # rows of the details
+
+
+def name_change(cluster: Cluster, log: EditLog, is_over: Callable[[ObjectKey], bool] = lambda key: False) -> str:
+    """Return the headline's first sentence. `is_over` tells whether an object's drain or restart has finished."""
+
+    def name_command(rows: Sequence[Edit]) -> str:
+        title = load_command_title(cluster, rows)
+        return title.finished if title.finished and title.awaited and all(map(is_over, title.awaited)) else title.text
+
+    first, *later = log.change_commands
+    if not later:
+        return f"{name_command(first)}."
+    rest = f"Made {count(len(later), 'more edit')}" if later[1:] else name_command(later[0])
+    return f"{name_command(first)}, then {rest[0].lower()}{rest[1:]}."
+
+
+def number_change(log: EditLog, bar: ForecastBar | None = None) -> str:
+    """Return a label such as "Edits 2 to 4", for the edits of the forecast or else of the latest change."""
+    first, last = log.change_numbers[0], log.change_numbers[-1]
+    if bar:
+        first -= len(group_commands(edit for edit in bar.edits if edit.first_seq < log.latest_change.first_seq))
+    return f"Edits {first} {'and' if last == first + 1 else 'to'} {last}" if first < last else f"Edit {last}"
+
+
+def list_change_titles(cluster: Cluster, log: EditLog) -> str:
+    """Return a sentence for each of the change's first edits."""
+    commands = log.change_commands
+    rest = f"Made {count(len(commands) - _MAX_DETAILED, 'more edit')}." if commands[_MAX_DETAILED:] else ""
+    return join_sentences(*(f"{summarize_command(cluster, rows)}." for rows in commands[:_MAX_DETAILED]), rest)
+
+
+def list_change_fields(cluster: Cluster, log: EditLog) -> list[tuple[str, ChangedField]]:
+    """Return the first changed values that the titles of the change's first edits lack."""
+    titles = (load_command_title(cluster, rows) for rows in log.change_commands[:_MAX_DETAILED])
+    return [(make_plain(format_name(key)), field) for title in titles for key, field in title.fields][:_MAX_FIELDS]
+
+
+def name_last_edit(cluster: Cluster, log: EditLog) -> str:
+    """Return a sentence with the number and the title of the last edit, which may be inert."""
+    rows = [row for edit, row in zip(log.edits, log.rows, strict=True) if edit.number == log.total]
+    return f"Edit {log.total}: {summarize_command(cluster, rows)}."

@@ -1,0 +1,302 @@
+"""A change has one result, which the headline, the list and the stage all show."""
+
+import re
+
+import pytest
+
+from scheduler import services
+from scheduler.engine.objects import merge_patch
+from scheduler.models.edit import Edit
+from scheduler.runner.run import Run
+from scheduler.services.production_demo import create_production
+from tests.agreement.change_cases import build_object
+from tests.agreement.change_results import SPARE_NODES, read_harmed, read_shown
+from tests.dashboard.board.dock.builders import create_settled, send_edit
+from tests.dashboard.board.edits.editing import import_objects, read_log
+from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.frames.fetching import fetch_late_frame, fetch_status
+from tests.dashboard.board.picture.drawing import build_workload, read_picture
+from tests.dashboard.board.status.status_line import read_detail, read_note, read_sentence, read_text
+from tests.engine.workload_world import a_united_deployment
+from tests.scheduler.builders import a_cluster, a_node, a_pod
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
+WEB, UNITED = ("Deployment", "default", "web"), ("UnitedDeployment", "default", "ud")
+
+
+def read_headline(client, name="demo"):
+    return read_sentence(fetch_status(client, name))
+
+
+def patch(cluster, key, change):
+    return services.objects_change(cluster.pk, [key], lambda old: merge_patch(old, change))
+
+
+def take_steps(cluster, number):
+    for _ in range(number):
+        assert services.take_step(cluster.pk)
+
+
+def add_config_maps(cluster, number=1):
+    for place in range(number):
+        services.objects_apply(cluster.pk, [build_object("ConfigMap", f"x{place}")])
+
+
+def read_fields(status):
+    rows = re.findall(r"<tr><td>.*?</tr>", status)
+    return [[read_text(cell, "(.*)") for cell in re.findall(r"<t[dh][^>]*>.*?</t[dh]>", row)] for row in rows]
+
+
+@pytest.mark.slow
+def test_an_outage_keeps_its_harmed_workloads_through_its_run_and_an_inert_edit(admin_client):
+    cluster = create_production()
+    send_edit(admin_client, "lose", "zone:us-east-1c", "outage")
+    harmed = read_harmed(fetch_late_frame(admin_client, "outage"))
+    assert len(harmed) == 12
+    take_steps(cluster, 3)
+    running = fetch_late_frame(admin_client, "outage")
+    assert (running["picture"]["moment"], read_harmed(running)) == ("running", harmed)
+    assert "would end short" not in running["picture"]["harmed"]
+    finish_run(cluster)
+    ended = fetch_late_frame(admin_client, "outage")
+    assert read_sentence(ended["status"]).startswith(
+        "Lost zone us-east-1c. 12 workloads are short of pods, with argocd/"
+    )
+    assert read_harmed(ended) == harmed
+    assert ended["cycle"] is None  # that workload has had none
+    assert [row["key"] for row in ended["stage"]["result"]] == ["StatefulSet/argocd/argocd-application-controller"]
+    add_config_maps(cluster)
+    assert read_shown(fetch_late_frame(admin_client, "outage")) == read_shown(ended)
+
+
+@pytest.mark.slow
+def test_a_second_edit_moves_no_node_and_keeps_the_marks_of_the_first(admin_client):
+    cluster = create_production()
+    services.node_delete(cluster.pk, "ip-10-0-6-103.ec2.internal", requeues=False)
+    take_steps(cluster, 3)
+    first = read_picture(fetch_late_frame(admin_client, "outage")["picture"])["nodes"]
+    pod = cluster.pods.filter(name__startswith="checkout").exclude(node_name="").first()
+    services.object_delete(cluster.pk, "Pod", pod.namespace, pod.name)
+    second = fetch_late_frame(admin_client, "outage")
+    assert list(read_picture(second["picture"])["nodes"])[: len(first)] == list(first)
+    assert "ip-10-0-6-103.ec2.internal" in first
+    title = f"Deleted ip-10-0-6-103.ec2.internal, then deleted {pod.namespace}/{pod.name}. "
+    assert read_sentence(second["status"]).startswith(title)
+    finish_run(cluster)
+    ended = fetch_late_frame(admin_client, "outage")
+    assert read_sentence(ended["status"]).startswith(title)
+    assert list(read_picture(ended["picture"])["nodes"])[: len(first)] == list(first)
+
+
+def test_the_list_has_a_bare_pod_before_during_and_after_its_run(admin_client):
+    cluster = create_settled(*SPARE_NODES)
+    services.objects_apply(cluster.pk, [a_pod("huge", cpu="99"), a_pod("small")])
+    moments = []
+    for act in (lambda: None, lambda: take_steps(cluster, 1), lambda: finish_run(cluster)):
+        act()
+        frame = fetch_late_frame(admin_client, "demo")
+        assert read_harmed(frame) == {"Pod/default/huge"}
+        moments.append((frame["picture"]["moment"], read_text(frame["picture"]["harmed"], "<h2>(.*?)</h2>")))
+    assert moments == [
+        ("forecast", "1 pod would be Pending"),
+        ("running", "1 pod would be Pending"),
+        ("ended", "1 pod is Pending"),
+    ]
+
+
+@pytest.mark.parametrize("has_controllers", [True, False])
+def test_edits_have_one_result_until_their_run_has_ended(admin_client, has_controllers):
+    cluster = a_cluster(2, 0, 0, "demo")
+    if has_controllers:
+        services.controllers_switch(cluster.pk, on=True)
+        finish_run(cluster)
+    services.objects_apply(cluster.pk, [build_workload("web", 2)])
+    add_config_maps(cluster)
+    patch(cluster, ("Node", "", "node-0"), {"spec": {"unschedulable": True}})
+    title = "Added default/web, then cordoned node-0."
+    status = fetch_status(admin_client, "demo")
+    assert read_sentence(status) == f"{title} 2 pods of default/web would go to node-1."
+    assert re.search(r">Undo edit \d</button>", status)
+    finish_run(cluster)
+    assert read_headline(admin_client) == f"{title} 2 pods of default/web went to node-1."
+    assert "With the edits before it: 2 pods" in fetch_late_frame(admin_client, "demo")["edits"]
+    patch(cluster, ("Node", "", "node-0"), {"spec": {"unschedulable": False}})
+    assert read_headline(admin_client) == "Uncordoned node-0. No pod would be affected."
+    patch(cluster, ("Node", "", "node-1"), {"metadata": {"labels": {"a": "b"}}})  # the last one left nothing to run
+    assert read_headline(admin_client) == "Labelled node-1 a=b. No pod would be affected."
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("steps", [0, 1, 3])
+@pytest.mark.parametrize("cpu", ["100m", "99"])
+@pytest.mark.parametrize("kind", ["Pod", "Deployment", "replicas"])
+def test_an_edit_that_takes_back_the_one_before_it_leaves_no_effect(admin_client, kind, cpu, steps):
+    cluster = create_settled(build_workload("web", 0, cpu), build_workload("other", 1))
+    added = [a_pod(name, cpu) for name in "abcd"] if kind == "Pod" else [build_workload("new", 4, cpu)]
+    services.objects_apply(cluster.pk, [build_workload("web", 4, cpu)] if kind == "replicas" else added)
+    take_steps(cluster, steps)
+    if kind == "replicas":
+        patch(cluster, WEB, {"spec": {"replicas": 0}})
+    else:
+        services.objects_delete(cluster.pk, [(kind, "default", item["metadata"]["name"]) for item in added])
+    assert re.fullmatch(r".*, then .*\. No pod would be affected\.", read_headline(admin_client))
+    finish_run(cluster)
+    assert re.fullmatch(r".*, then .*\. No pod (was|would be) affected\.", read_headline(admin_client))
+
+
+def test_the_admins_message_has_the_forecast_of_the_whole_change(admin_client):
+    cluster = a_cluster(2, 0, 0, "demo")
+    services.objects_apply(cluster.pk, [a_pod("huge", cpu="99")])
+    saved = services.objects_apply(cluster.pk, [a_pod("small")])
+    inert = services.objects_apply(cluster.pk, [build_object("ConfigMap", "x")])
+
+    def read_message(committed):
+        query = {"since": committed.first_seq, "until": committed.last_seq}
+        return read_text(admin_client.get("/c/demo/edits/forecast/message/", query).text, "(.*)")
+
+    assert read_message(saved) == "Edits 1 and 2 together: Leaves 1 Pending default/huge would stay Pending. Compare"
+    assert read_message(inert) == ""
+
+
+def test_a_change_outlasts_more_inert_edits_than_the_menu_lists(admin_client):
+    cluster = a_cluster(2, 0, 0, "demo")
+    services.objects_apply(cluster.pk, [a_pod("huge", cpu="99")])
+    shown = read_shown(fetch_late_frame(admin_client, "demo"))
+    add_config_maps(cluster, 21)
+    assert read_shown(fetch_late_frame(admin_client, "demo")) == shown
+
+
+def test_the_edits_of_an_earlier_release_keep_their_own_results():
+    cluster = a_cluster(2, 0, 0, "demo")
+    for name in "ab":
+        services.objects_apply(cluster.pk, [a_pod(name)])
+    assert read_log(cluster).change_numbers == (1, 2)
+    Edit.objects.update(interrupts_run=False)
+    assert read_log(cluster).change_numbers == (2,)
+
+
+def test_undo_returns_to_the_result_of_the_earlier_edits_and_simulates_nothing(admin_client, monkeypatch):
+    cluster = a_cluster(2, 0, 0, "demo")
+    first = services.objects_apply(cluster.pk, [build_workload("web", 2)])
+    services.objects_apply(cluster.pk, [build_workload("web", 3)])
+    with monkeypatch.context() as patches:
+        patches.setattr("scheduler.services.remaining_steps.has_steps_left", None)
+        services.cluster_reset(cluster.pk, first.last_seq)
+    assert read_headline(admin_client) == "Added default/web. 2 pods of default/web would go to 2 nodes."
+
+
+def test_the_stage_explains_the_workload_of_the_headline(admin_client):
+    cluster = create_settled()
+    services.objects_apply(cluster.pk, [build_workload("late", 1, kind="StatefulSet")])
+    services.object_delete(cluster.pk, "Pod", "default", cluster.pods.first().name)
+    services.objects_apply(cluster.pk, [build_workload("late", 3, kind="StatefulSet")])
+    finish_run(cluster)
+    frame = fetch_late_frame(admin_client, "demo")
+    assert read_sentence(frame["status"]).startswith("Added default/late, then made 2 more edits. default/web-")
+    assert frame["cycle"]["pod"].startswith("default/web-")
+    assert frame["stage"]["is_earlier"]
+
+
+def test_a_drain_is_named_as_finished_once_its_nodes_are_empty(admin_client):
+    cluster = create_settled(build_workload("web", 8))
+    send_edit(admin_client, "drain", "zone:zone-0")
+    status = fetch_late_frame(admin_client, "demo")
+    assert read_sentence(status["status"]).startswith(
+        "Started a drain of zone zone-0. 4 pods of default/web would move"
+    )
+    (row,) = status["stage"]["forecast"]["differences"]
+    assert row["reason"] == "`node-0` is drained and `node-2` is drained."
+    finish_run(cluster)
+    assert read_headline(admin_client).startswith("Drained zone zone-0. 4 pods of default/web moved")
+    send_edit(admin_client, "restart-pods", "workload:Deployment/default/web")
+    finish_run(cluster)
+    assert read_headline(admin_client) == "Restarted default/web. 8 pods of default/web were replaced."
+
+
+@pytest.mark.parametrize("kind", ["StatefulSet", "Deployment"])
+@pytest.mark.parametrize(
+    ("replicas", "effect"),
+    [(5, "3 pods of {} {} replaced, and 2 added."), (2, "2 pods of {} {} replaced, and 1 removed.")],
+)
+def test_a_headline_has_the_pods_that_come_or_go_with_a_rollout(admin_client, kind, replicas, effect):
+    cluster = create_settled(build_workload("web", 3, kind=kind))
+    services.objects_apply(cluster.pk, [build_workload("web", replicas, "250m", kind=kind)])
+    title = f"Changed default/web: cpu 500m → 250m, replicas 3 → {replicas}."
+    assert read_headline(admin_client) == f"{title} {effect.format('default/web', 'would be')}"
+    finish_run(cluster)
+    assert read_headline(admin_client) == f"{title} {effect.format('default/web', 'were')}"
+
+
+def test_a_pod_that_is_only_requeued_is_named(admin_client):
+    cluster = create_settled(a_node("small", cpu="1"), a_pod("big", cpu="3", nodeSelector={"disk": "ssd"}))
+    patch(cluster, ("Node", "", "small"), {"metadata": {"labels": {"disk": "ssd"}}})
+    assert read_headline(admin_client) == "Labelled small disk=ssd. default/big would be requeued, but stay Pending."
+    finish_run(cluster)
+    assert read_headline(admin_client) == "Labelled small disk=ssd. default/big was requeued, but stayed Pending."
+
+
+def test_values_that_do_not_fit_the_headline_are_in_a_table(admin_client):
+    cluster = create_settled(a_united_deployment())
+    subsets = [{"name": "a"}, {"name": "b"}]
+    for topology, title, fields in [
+        ({"scheduleStrategy": {"type": "Adaptive"}}, "Changed default/ud: scheduleStrategy.type none → Adaptive.", []),
+        ({"scheduleStrategy": {"type": "Fixed"}}, "Changed default/ud: scheduleStrategy.type Adaptive → Fixed.", []),
+        (
+            {"subsets": [*subsets, {"name": "canary", "replicas": 1}]},
+            "Added subset canary to default/ud.",
+            [["subset canary", "none", '{"name": "canary", "replicas": 1}']],
+        ),
+        (
+            {"subsets": subsets},
+            "Removed subset canary from default/ud.",
+            [["subset canary", '{"name": "canary", "replicas": 1}', "none"]],
+        ),
+        (
+            {"subsets": [{"name": "a", "replicas": 1}, subsets[1]]},
+            "Changed default/ud: subset a replicas none → 1.",
+            [],
+        ),
+    ]:
+        patch(cluster, UNITED, {"spec": {"topology": topology}})
+        status = fetch_status(admin_client, "demo")
+        assert read_sentence(status).startswith(title)
+        assert read_fields(status) == [["default/ud", *field] for field in fields]
+        finish_run(cluster)
+
+
+def test_the_table_of_fields_has_no_sensitive_value_and_no_markup(admin_client):
+    cluster = create_settled(build_workload("web", 1))
+    container = {
+        "name": "main",
+        "image": "<i>**`a`**</i>",
+        "args": ["hunter2"],
+        "env": [{"name": "KEY", "value": "hunter2"}],
+    }
+    patch(cluster, WEB, {"spec": {"template": {"spec": {"containers": [container]}}}})
+    status = fetch_status(admin_client, "demo")
+    assert "hunter2" not in status
+    assert ["default/web", "image", "example.org/main:1", "<i>a</i>"] in read_fields(status)
+    assert ["default/web", "args", "none", '["<masked>"]'] in read_fields(status)
+    assert read_detail(status, "Edit 1").startswith("Changed default/web: image, cpu and 3 more.")
+
+
+def test_a_workload_whose_pods_are_only_unready_is_not_short_of_pods(admin_client, tmp_path):
+    agent = merge_patch(build_workload("agent", 1, kind="DaemonSet"), {"metadata": {"uid": "agent"}})
+    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "agent", "uid": "agent", "controller": True}
+    crash = {"name": "main", "ready": False, "restartCount": 9, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}
+    status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}], "containerStatuses": [crash]}
+    pod = merge_patch(a_pod("agent-1", nodeName="a"), {"metadata": {"ownerReferences": [owner]}, "status": status})
+    import_objects(tmp_path, [a_node("a"), agent, pod])
+    assert read_headline(admin_client, "test").startswith("default/agent has pods that are not Ready")
+
+
+def test_a_run_that_stops_before_the_controllers_start_is_not_finished(admin_client):
+    cluster = a_cluster(2, 0, 0, "demo")
+    services.objects_apply(cluster.pk, [build_workload("web", 2)])
+    services.run_start(cluster.pk, 0, "idle")
+    run = Run(cluster.pk, "test")
+    while run.advance():
+        pass
+    status = fetch_status(admin_client, "demo")
+    assert read_sentence(status) == "Simulation idle: no Pending pods. There are more steps to run."
+    assert read_note(status).startswith("Next")
