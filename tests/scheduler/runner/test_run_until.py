@@ -129,7 +129,7 @@ def test_a_settled_run_waits_for_the_flush_if_a_pod_would_fit_by_now():
     cluster = ran("idle")
     without_fit = {"profiles": [{"plugins": {"filter": {"disabled": [{"name": "NodeResourcesFit"}]}}}]}
     profile_change(cluster.pk, DEFAULT_DOCUMENT | without_fit)  # which retries no pod
-    assert ran("idle", cluster).wanted_reason == "Simulation finished: 1 Unschedulable."
+    assert ran("idle", cluster).wanted_reason == "Simulation idle: 1 Unschedulable. There are more steps to run."
     assert (ran("settled", cluster).wanted_reason, cluster.until) == (
         "The queues are empty: 7 pods scheduled so far.",
         "",
