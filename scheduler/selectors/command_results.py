@@ -74,7 +74,8 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
         played.lives.observe(event)
     played.lives.forget_withdrawn(group_commands(edits)[-1][0].first_seq)
     forecast = read_effects(cluster, edits[-1])
-    groups = forecast.groups if forecast.has_ended(after.recorded_us, seq) else ()
+    is_as_foreseen = any(event.at_us == forecast.end_us for event in events)  # `--until idle` can lead elsewhere
+    groups = forecast.groups if is_as_foreseen and forecast.has_ended(after.recorded_us, seq) else ()
     written = _list_written(edits, events)
     updated = frozenset(key for key in written if is_updated(before.cluster.get(*key), after.cluster.get(*key)))
     table = _build_table(

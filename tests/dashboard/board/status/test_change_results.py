@@ -227,6 +227,17 @@ def test_a_headline_has_the_pods_that_come_or_go_with_a_rollout(admin_client, ki
     assert read_headline(admin_client) == f"{title} {effect.format('default/web', 'were')}"
 
 
+@pytest.mark.parametrize(("shift_us", "effect"), [(0, "default/web was down for a while."), (-1, "moved to")])
+def test_a_result_has_the_downtime_of_its_forecast_if_the_run_went_as_foreseen(admin_client, shift_us, effect):
+    cluster = create_settled(build_workload("web", 1))
+    services.node_delete(cluster.pk, cluster.pods.get().node_name, requeues=False)
+    assert read_headline(admin_client).endswith("default/web would be down for a while.")
+    saved = Edit.objects.get().forecast
+    Edit.objects.update(forecast=saved | {"end_us": saved["end_us"] + shift_us})
+    finish_run(cluster)
+    assert effect in read_headline(admin_client)
+
+
 def test_a_pod_that_is_only_requeued_is_named(admin_client):
     cluster = create_settled(a_node("small", cpu="1"), a_pod("big", cpu="3", nodeSelector={"disk": "ssd"}))
     patch(cluster, ("Node", "", "small"), {"metadata": {"labels": {"disk": "ssd"}}})
