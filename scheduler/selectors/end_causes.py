@@ -21,26 +21,34 @@ _Subject = TypeVar("_Subject")
 _MAX_COMPARED = 8  # each can take a pass over all nodes
 
 
-def join_causes(subjects: Sequence[tuple[ObjectKey, _Subject]], explain: Callable[[_Subject], str]) -> str:
+def join_causes(
+    subjects: Sequence[tuple[ObjectKey, _Subject]],
+    explain: Callable[[_Subject], str],
+    format_shared: Callable[[str], str] = str,
+) -> str:
     """Return the cause that all share, or else that of the first, after its name."""
     (key, first), *others = subjects
     cause = explain(first)
     if not cause:
         return ""
     if len(subjects) <= _MAX_COMPARED and all(explain(other) == cause for _, other in others):
-        return f"{capitalize_phrase(cause).removesuffix('.')}."
+        return format_shared(f"{capitalize_phrase(cause).removesuffix('.')}.")
     return f"`{format_name(key)}`: {cause.removesuffix('.')}."
 
 
-def describe_waiting(state: Simulation, pods: Sequence[Pod]) -> str:
+def describe_waiting(state: Simulation, pods: Sequence[Pod], *, is_labelled: bool = False) -> str:
     """Do `join_causes` for Pending pods. One stands for the replicas that have equal rules."""
     distinct: list[Pod] = []
     for pod in pods:
         if len(distinct) <= _MAX_COMPARED and not any(_are_alike(pod, other) for other in distinct):
             distinct.append(pod)
-    subjects = [(get_key("Pod", pod), pod) for pod in distinct]
-    cause = join_causes(subjects, partial(_describe_cause, state))
-    return f"Each {cause.removeprefix('It ')}" if pods[1:] and cause.startswith("It ") else cause
+
+    def format_shared(cause: str) -> str:
+        cause = f"Each {cause.removeprefix('It ')}" if pods[1:] and cause.startswith("It ") else cause
+        label = f"{len(pods):,} Pending pods" if pods[1:] else f"`{pods[0].key}`"
+        return f"{label}: {cause}" if is_labelled else cause
+
+    return join_causes([(get_key("Pod", pod), pod) for pod in distinct], partial(_describe_cause, state), format_shared)
 
 
 def _are_alike(pod: Pod, other: Pod) -> bool:

@@ -55,7 +55,7 @@ class RunEnd(NamedTuple):
     evicted: tuple[ObjectKey, ...] = ()  # workloads that lose pods over and over
     refused: tuple[ObjectKey, ...] = ()  # objects that were not created
     drains: str = ""
-    cause: str = ""  # of the Pending pods, or else of several short workloads
+    cause: str = ""  # of the Pending pods, named if there are other problems; or else of several short workloads
     is_out_of_time: bool = False
     changed: ObjectKey | None = None  # the workload that changed last, which `standing` tells of
     lost_zone: str = ""  # only a released field
@@ -121,7 +121,6 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         evicted=tuple(sorted({find_top_owner(state, get_key("Pod", pod)) for pod in evicted})),
         refused=_list_refused_objects(cluster, state),
         drains=describe_blocked_drains(state),
-        cause=describe_waiting(state, pending) if pending else "",
         typeless_pool=find_typeless_pool(state, pending[0]) if pending else "",
         is_out_of_time=ending.is_out_of_time,
         changed=changed.owner if changed else None,
@@ -133,7 +132,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         is_short_otherwise=any(list_short_workloads(summary for summary in summaries.values() if not summary.pending)),
     )
     if end.is_out_of_time:
-        return end._replace(remarks=end.standing)
+        return end._replace(remarks=end.standing, cause=describe_waiting(state, pending) if pending else "")
 
     def explain_only(keys: tuple[ObjectKey, ...], explain: Callable[[Simulation, WorkloadSummary], str]) -> str:
         return explain(state, summaries[keys[0]]) if len(keys) == 1 and keys[0] in summaries else ""
@@ -141,13 +140,17 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     end = end._replace(
         losses=describe_losses(cluster, state),
         why_short=explain_only(end.short, explain_shortage),
-        cause=end.cause if pending else _explain_shortages(state, [summaries[key] for key in end.short]),
         why_unready=explain_only(end.unready, explain_unreadiness),
         why_outdated=explain_only(end.outdated, explain_old_pods) or held,
         overdue=tuple(sorted(key for key, summary in summaries.items() if list_stalled_rollouts(summary))),
     )
-    if gang := explain_gang(state, pods):
-        end = end._replace(cause=join_sentences(end.cause, gang))
+    if pending:
+        has_others = end.losses.unreplaced or end.drains or end.overdue or end.is_short_otherwise or end.short[1:]
+        cause = describe_waiting(state, pending, is_labelled=bool(has_others))
+    else:
+        cause = _explain_shortages(state, [summaries[key] for key in end.short])
+    gang = explain_gang(state, pods)
+    end = end._replace(cause=join_sentences(cause, gang))
     causes = {end.outdated: end.why_outdated, end.short: end.why_short}
     remarks = join_sentences(
         gang or outcome,

@@ -133,7 +133,8 @@ def _describe_events(rows: QuerySet[Event]) -> Change:
         return Change(main.verb, f"{subject}, with {count(len(main.others), 'other change')}", keys)
     actions = set(map(_describe_update, main.updates))
     action = actions.pop() if len(actions) == 1 else main.verb
-    return Change(action, subject, keys, cordons=action.startswith((_CORDON, "Drain")))
+    cordons = main.verb == "Drain" or {update.cordon for update in main.updates} == {_CORDON}
+    return Change(action, subject, keys, cordons)
 
 
 def _skip_priority_classes(objects: list[Event]) -> Event:

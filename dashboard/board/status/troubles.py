@@ -92,10 +92,4 @@ def explain_problem(end: RunEnd) -> str:
     """Return the cause of the worst problem. It names its subject unless that is the problem's."""
     if end.typeless_pool:
         return f"NodePool `{end.typeless_pool}` allows no known instance type. {SUPPLY_TYPES} on Profiles."
-    if not (end.pending and end.cause):
-        return end.cause
-    follows_others = end.losses.unreplaced or end.drains or end.overdue or end.is_short_otherwise
-    name = f"`{format_name(end.pending[0])}`: "
-    if end.cause.startswith(name) or not (follows_others or end.short[1:]):
-        return end.cause
-    return f"{len(end.pending):,} Pending pods: {end.cause}" if end.pending[1:] else name + end.cause
+    return end.cause
