@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 from django.urls import reverse
 
-from dashboard.board.stage.cycles import find_telling_cycle, is_stepped_by_user
+from dashboard.board.stage.cycles import is_stepped_by_user
 from dashboard.board.status.decisions import load_last_decision
 from dashboard.board.status.ending import describe_other_effects, write_end_headline
 from dashboard.board.status.resting import write_demo_headline
@@ -15,6 +15,7 @@ from dashboard.board.status.ties import write_tie_headline
 from dashboard.board.status.troubles import write_problem_headline
 from dashboard.board.status.wording import choose_headline, choose_saved_headline, write_forecast_headline
 from dashboard.common.forecasts import ForecastBar
+from dashboard.compat.resting_stage import find_telling_cycle
 from dashboard.cycles.presenters.loading import FaultyCycle, load_cycle_view
 from dashboard.cycles.schemas import CycleView
 from scheduler.compat.latest_edits import join_subject

@@ -93,3 +93,6 @@ class _SavedFramePresenter(FramePresenter):
 
     def draw_timeline(self) -> None:
         """`SavedLanes` draws it once for all phases of an event."""
+
+    def list_run(self) -> None:
+        """`SavedLanes` has that too."""

@@ -1,4 +1,4 @@
-"""The lanes of a saved run at each event: whole, and as they were then, for when answers are hidden."""
+"""The lanes and the list of a saved run at each event: whole, and as they were then, for when answers are hidden."""
 
 from collections.abc import Container
 from typing import Any
@@ -6,12 +6,15 @@ from typing import Any
 import msgspec
 
 from dashboard.board.changing import find_changing_nodes
+from dashboard.board.run_list.presenters import present_run_list
 from dashboard.lanes.presenters.picture import load_effects, present_lanes
 from dashboard.saved_runs.extent import Extent
 from scheduler import store
 from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.run_list import RunList
 from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects
 from scheduler.selectors.history import find_run
+from scheduler.selectors.lives import group_entries
 
 _MAX_UNFOLDED_PODS = 100
 
@@ -32,32 +35,36 @@ class SavedLanes:
         self._run = find_run(self._cluster, self._cluster.seq)._replace(start_seq=extent.lanes_seq)
         self._effects = load_effects(self._cluster, self._run)
         with store.reading(self._cluster.pk, extent.lanes_seq) as state:
-            self._whole, self._so_far = Lives(state), Lives(state)
+            self._whole, self._so_far = RunList(state), RunList(state)
         self._extend(self._whole, self._cluster.seq)
-        groups = (group for family in self._whole.families.values() for group in family.groups.values())
+        groups = (group for family in self._whole.lives.families.values() for group in family.groups.values())
         self._can_unfold = sum(len(group.lives) for group in groups) <= _MAX_UNFOLDED_PODS
 
     def draw(self, seq: int) -> dict[str, Any]:
-        """Return the four timelines at an event, which must not precede that of the last call."""
+        """Return the timelines and the lists at an event, which must not precede that of the last call."""
         self._extend(self._so_far, seq)
         opened = _EveryFold() if self._can_unfold else ()
+        run = self._run._replace(seq=seq)
         return {
-            "lanes": self._present(self._whole, seq, opened, self._effects),
-            "strip": self._present(self._whole, seq, None),
-            "hidden lanes": self._present(self._so_far, seq, opened),
-            "hidden strip": self._present(self._so_far, seq, None),
+            "lanes": self._present(self._whole.lives, seq, opened, self._effects),
+            "list": present_run_list(self._cluster, run, self._whole),
+            "hidden lanes": self._present(self._so_far.lives, seq, opened),
+            "hidden list": present_run_list(self._cluster, run, self._so_far),
         }
 
+    def find_last_change(self, seq: int) -> int:
+        """Return the last event up to `seq` that changed a node or its pods."""
+        return self._whole.facts.last_change.get(seq)
+
     def find_changing_nodes(self, seq: int) -> object:
-        return {"workload": find_changing_nodes(self._whole, seq)}
+        return {"workload": find_changing_nodes(self._whole.lives, seq)}
 
-    def _extend(self, lives: Lives, seq: int) -> None:
-        for event in store.events_in(self._cluster.pk, store.clip_ranges(self._run.cut_at(seq).ranges, lives.seq)):
-            lives.observe(event)
+    def _extend(self, run_list: RunList, seq: int) -> None:
+        ranges = store.clip_ranges(self._run.cut_at(seq).ranges, run_list.lives.seq)
+        run_list.extend(store.events_in(self._cluster.pk, ranges))
+        group_entries(self._cluster, run_list)
 
-    def _present(
-        self, lives: Lives, seq: int, opened: Container[str] | None, effects: EditEffects = NO_EFFECTS
-    ) -> object:
+    def _present(self, lives: Lives, seq: int, opened: Container[str], effects: EditEffects = NO_EFFECTS) -> object:
         answer = present_lanes(self._cluster, self._run._replace(seq=seq), lives, opened, effects=effects)
         for lane in answer["picture"].lanes:
             lane.href = ""

@@ -69,6 +69,8 @@ class Recorder:
             parts["pod"] = cycle["pod"]
             if deleted_seq := self._find_deletion(cycle["popped_seq"], cycle["pod"]):
                 parts["deletedSeq"] = deleted_seq
+        parts["isDecision"] = bool(cycle or frame["reconcile"]) and not frame["stage"]["is_earlier"]
+        parts["changedSeq"] = self._lanes.find_last_change(seq)
         self.index["positions"].append({"seq": seq, "upto": phase, "isStep": is_step, "us": snapshot.now_us, **parts})
         if seq != self._last_seq:
             self._record_event(view, snapshot, is_step=is_step)

@@ -59,6 +59,18 @@ def check_daemon_set(
     return build_note("skips-nodes", key, f"leaves out {count(len(skipped), 'tainted node')}", text, advice)
 
 
+def explain_exclusion(template: Manifest, node: Node) -> str:
+    """Return a sentence on why a DaemonSet leaves out a node, or "" if it does not."""
+    if eligible_nodes(template, [node]):
+        return ""
+    if not eligible_nodes(template, [node], effects=()):
+        return _describe_selection(Pod(spec=_read_spec(template)), node)[0]
+    tolerations = _read_spec(pod_template(template, node.name)).tolerations or ()
+    hard = (taint for taint in node.taints if taint.effect in HARD_EFFECTS)
+    taints = list_names(format_taint(taint) for taint in hard if first_untolerated([taint], tolerations))
+    return f"It does not tolerate {taints}."
+
+
 def _describe_selection(pod: Pod, node: Node | None = None) -> tuple[str, str]:
     """Return the text and the advice for a DaemonSet whose pod selects no node, or not this one."""
     affinity = RequiredNodeAffinity.of(pod)

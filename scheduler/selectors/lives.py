@@ -1,4 +1,4 @@
-"""Gives the lives of the pods in a stored run. Each process folds the log once, and then only its new events."""
+"""Gives the pods' lives and the list of a stored run. Each process folds the log once, and then only its new events."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -8,9 +8,12 @@ from threading import RLock
 from config.collector import defer_collection
 from scheduler import store
 from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.run_list import RunList
 from scheduler.models import Cluster
 from scheduler.models.transactions import PendingWrite, find_pending_write, is_in_effect
 from scheduler.selectors.history import RecordedRun, find_run
+from scheduler.services.edit_marks import load_edit_marks
+from scheduler.services.latest_change import list_effective_commands, select_kept
 from scheduler.store.cache import LRUCache
 
 _PAGE_EVENTS = 50_000
@@ -20,11 +23,13 @@ _PAGE_EVENTS = 50_000
 @dataclass
 class _Entry:
     lock: RLock = field(default_factory=RLock)
-    lives: Lives | None = None
+    run_list: RunList | None = None
     write: PendingWrite | None = None
 
 
-_entries: LRUCache[tuple[object, ...], _Entry] = LRUCache(6, lambda entry: entry.lives.size if entry.lives else 0)
+_entries: LRUCache[tuple[object, ...], _Entry] = LRUCache(
+    6, lambda entry: entry.run_list.lives.size if entry.run_list else 0
+)
 
 
 @contextmanager
@@ -36,7 +41,30 @@ def reading_lives(
     Ask them about `run.seq`, which differs from `seq` after an undo. They hold nothing that is masked. Other threads
     wait meanwhile, so keep nothing mutable of them, and do not enter `store.reading` within the block.
     """
-    run = run or find_run(cluster, seq)
+    with _reading_run(cluster, run or find_run(cluster, seq), hides_later=hides_later) as run_list:
+        yield run_list.lives
+
+
+@contextmanager
+def reading_run_list(cluster: Cluster, run: RecordedRun, *, hides_later: bool = False) -> Iterator[RunList]:
+    """Do `reading_lives` for the run's list, which has the lives and the facts too."""
+    with _reading_run(cluster, run, hides_later=hides_later) as run_list:
+        group_entries(cluster, run_list)
+        yield run_list
+
+
+def group_entries(cluster: Cluster, run_list: RunList) -> None:
+    """Bring the entries of a list up to its last event. Edits change only together with the log."""
+    if run_list.grouped_seq == run_list.lives.seq:
+        return
+    lineage = store.lineage(cluster.pk, run_list.lives.seq)
+    commands = list_effective_commands(select_kept(load_edit_marks(cluster.pk), lineage))
+    parts = [tuple((part.first_seq, part.last_seq) for part in command) for command in commands]
+    run_list.group(parts, has_periods=hasattr(cluster, "mirror"))
+
+
+@contextmanager
+def _reading_run(cluster: Cluster, run: RecordedRun, *, hides_later: bool) -> Iterator[RunList]:
     if hides_later:
         run = run.cut_at(run.seq)
     first_seq, ranges = _choose_window(run)
@@ -46,17 +74,16 @@ def reading_lives(
     key = cluster.pk, cluster.created, hides_later, first_seq, *boundaries
     entry = _entries.get_or_create(key, _Entry)
     with entry.lock:
-        lives, entry.lives = entry.lives, None  # an error must not leave half an event behind
-        if lives is None or not is_in_effect(entry.write) or (hides_later and lives.seq > run.seq):
+        folded, entry.run_list = entry.run_list, None  # an error must not leave half an event behind
+        if folded is None or not is_in_effect(entry.write) or (hides_later and folded.lives.seq > run.seq):
             identity, state = store.borrow(cluster.pk, first_seq)
             with defer_collection():
-                lives = Lives(state)
+                folded = RunList(state)
             store.restore(identity, state)
-        for event in store.events_in(cluster.pk, store.clip_ranges(ranges, lives.seq)):
-            lives.observe(event)
-        entry.lives, entry.write = lives, find_pending_write()
+        folded.extend(store.events_in(cluster.pk, store.clip_ranges(ranges, folded.lives.seq)))
+        entry.run_list, entry.write = folded, find_pending_write()
         _entries.put(key, entry)  # it may have grown
-        yield lives
+        yield folded
 
 
 def _choose_window(run: RecordedRun) -> tuple[int, list[store.EventRange]]:

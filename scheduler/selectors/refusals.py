@@ -18,6 +18,7 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycles import build_lineage_filter
 from scheduler.services.changed_fields import make_plain
+from scheduler.services.history import is_in_lineage
 from scheduler.services.latest_change import find_latest_change
 from scheduler.services.refused_evictions import RefusedEvictions, is_latest_command, read_refused_evictions
 from scheduler.store.cache import LRUCache
@@ -91,6 +92,18 @@ def _describe_budgets(refusal: Refusal) -> str:
     if len(refusal.budgets) > 1:
         return f"{lead}: budgets {budgets} cover {kept}, and only one may.{more}"
     return f"{lead}: budget {budgets} {effect}.{more}"
+
+
+def read_run_refusals(cluster: Cluster, ranges: list[store.EventRange]) -> RefusedEvictions | None:
+    """Return what was last refused to a client, if that happened in the run with these ranges."""
+    refused = read_refused_evictions(cluster)
+    return refused if refused and is_in_lineage(ranges, refused.first_seq) else None
+
+
+def name_refusing_budgets(refused: RefusedEvictions) -> str:
+    if len(refused.budgets) == 1:
+        return f"budget `{make_plain(refused.budgets[0])}`"
+    return count(len(refused.budgets), "budget") if refused.budgets else "a budget"
 
 
 def is_refusal_of(cluster: Cluster, edit: Edit) -> bool:

@@ -19,6 +19,7 @@ class RefusedEvictions(msgspec.Struct, frozen=True):
     session: str
     is_drain: bool
     pods: tuple[tuple[str, str, int], ...]
+    budgets: tuple[str, ...] = ()  # the names of those that refused; a record of 0.7.0 has none
 
     @property
     def first_seq(self) -> int:
@@ -50,6 +51,7 @@ def record_refused_eviction(cluster_id: int, refused: RefusedEvictions) -> None:
         if old and old.session == refused.session and is_latest_command(cluster_id, old, cluster.seq):
             if any(pod[:2] == refused.pods[0][:2] for pod in old.pods):
                 return
-            refused = msgspec.structs.replace(refused, pods=(old.pods + refused.pods)[-_MAX_PODS:])
+            budgets = tuple(dict.fromkeys(old.budgets + refused.budgets))[-_MAX_PODS:]
+            refused = msgspec.structs.replace(refused, pods=(old.pods + refused.pods)[-_MAX_PODS:], budgets=budgets)
         Cluster.objects.filter(pk=cluster_id).update(refused_evictions=msgspec.to_builtins(refused))
     publish(cluster_id, cluster.seq, ())

@@ -9,12 +9,18 @@ export const showsPicture = ({ stage }) => stage?.layout === 'picture';
 /** Whether the scores have their dock below the picture. @param {any} state */
 export const isDockOpen = (state) => showsPicture(state) && Boolean(state.ui.isDockOpen || getAskingRows(state));
 
+/** Whether the change's table is shown. Beside rows, that takes a click on its edit in the run's list. @param {any} state */
+export function showsResult(state) {
+  const { stage, ui, key } = state;
+  return Boolean(stage?.result) && (showsPicture(state) || (ui.resultKey === key && !ui.selected));
+}
+
 /** @param {any} state */
 const isOfSelection = ({ cycle, ui }) => ui.selected === `pod:${cycle?.pod}`;
 
 /** Return the cycle that the board shows, or null. @param {any} state */
 export function getShownCycle(state) {
-  if (!state.cycle || !state.zones || getAskingRows(state)) return null;
+  if (!state.cycle || !state.zones || getAskingRows(state) || showsResult(state)) return null;
   return showsPicture(state) && !isDockOpen(state) && !isOfSelection(state) ? null : state.cycle;
 }
 
@@ -22,7 +28,7 @@ export function getShownCycle(state) {
 export function hasFirstFrame(state) {
   const { step_rows: rows, stage, preview, reconcile, hidesAnswers } = state;
   return Boolean(rows?.next_cycle) && !showsPicture(state) &&
-    !(hidesAnswers || stage.forecast || stage.refusal || preview || reconcile);
+    !(hidesAnswers || stage.forecast || stage.refusal || stage.now?.departures.length || preview || reconcile);
 }
 
 /** A dock that the user closes in a run stays closed for that run. @param {any} before @param {any} after */
@@ -30,7 +36,7 @@ function opensDock(before, after) {
   if (before && isStreaming(before) && before.ui.isDockOpen === false) return false;
   if (isPlaying(after)) return true;
   if (before?.key === after.key) return false;
-  if (after.reconcile || (after.cycle && !isOfSelection(after))) return true;
+  if (after.reconcile || (after.cycle && !isOfSelection(after)) || (after.preview && !after.ui.selected)) return true;
   return Boolean(before) && !after.cluster.is_at_rest;
 }
 

@@ -21,6 +21,7 @@ import './board/edits/edit-menu.js';
 import './elements/run-controls.js';
 import './board/status/status-line.js';
 import './lanes/run-lanes.js';
+import './lanes/run-list.js';
 
 let begun;
 // What the frame or the page's own script has started: {store, live, base}.
@@ -28,7 +29,7 @@ export const running = new Promise((resolve) => {
   begun = resolve;
 });
 
-const FRAME = 'cluster-clock, edit-menu, connection-chip, run-controls, status-line, run-lanes';
+const FRAME = 'cluster-clock, edit-menu, connection-chip, run-controls, status-line, run-lanes, run-list';
 
 // The frame that came with the page. Only the board's and the Queue page's have `cluster`.
 export const readFirstFrame = () => (firstFrame ??= { cluster: fromHtml(), ...JSON.parse(document.getElementById('frame').textContent) });

@@ -41,7 +41,7 @@ def read_harmed(frame):
         lasting = (column for column in columns if not re.search("block|pods preempted</h2>", column))
         return {key for column in lasting for key in re.findall(r'data-select="workload:([^"]+)"', column)}
     stage = frame["stage"]
-    if frame["cycle"] or frame["reconcile"] or "refusal" in stage:
+    if "result" not in stage and (frame["cycle"] or frame["reconcile"] or "refusal" in stage):
         return None
     return {
         row["key"] for row in stage.get("forecast", {}).get("differences", stage.get("result", [])) if row["is_harmed"]
@@ -58,6 +58,7 @@ def read_shown(frame):
         "line": line,
         "stage": stage,
         "steps": steps,
+        "list": frame["run_list"],
         "is_at_rest": frame["cluster"]["is_at_rest"],
         "cycle": frame["cycle"] and frame["cycle"]["number"],
         "reconcile": frame["reconcile"] and frame["reconcile"]["heading"],

@@ -23,10 +23,10 @@ def open_lanes(visit, path):
     page = visitor.open(path)
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.wait_for_selector("run-lanes[aria-busy=false]")
-    if page.locator("run-lanes[data-strip]").count():
+    if page.locator("run-lanes[data-closed]").count():
         page.locator(".run-toggle").click()
         page.locator(".run-toggle").blur()
-        page.wait_for_selector("run-lanes[aria-busy=false]:not([data-strip])")
+        page.wait_for_selector("run-lanes[aria-busy=false]:not([data-closed])")
     return page
 
 

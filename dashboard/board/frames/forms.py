@@ -35,6 +35,7 @@ def parse_view(query: QueryDict) -> View:
         pod_seq=_parse_event(query, "selected"),
         end_seq=_parse_event(query, "ended"),
         after=_parse_event(query, "after"),
+        is_playing="playing" in query,
     )
 
 

@@ -15,14 +15,17 @@ from dashboard.board.picture.forecast import load_forecast_picture
 from dashboard.board.picture.moments import has_moment
 from dashboard.board.picture.presenters import present_picture
 from dashboard.board.presenters.state import FrameSnapshot, cluster_state, load_frame_snapshot
+from dashboard.board.run_list.presenters import load_run_list
+from dashboard.board.run_list.schemas import RunListView
 from dashboard.board.stage.presenters import StagePresenter
 from dashboard.board.status.admin_line import render_admin_line
 from dashboard.board.status.presenters import needs_steps, present_status
 from dashboard.board.status.schemas import StatusLine, StatusPage
+from dashboard.board.status.titles import name_change
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.cycles.rows.step import load_question_rows, load_step_rows
 from dashboard.lanes.presenters.forecast import present_edit_lanes
-from dashboard.lanes.presenters.picture import load_timeline
+from dashboard.lanes.presenters.picture import load_closed_timeline, load_timeline
 from dashboard.load import GivingWay
 from dashboard.queue.presenters.page import build_queues
 from scheduler import store
@@ -61,6 +64,7 @@ class FramePresenter:
         self.seq = view.at or cluster.seq
         self.phase = "PreScore" if occasion is Occasion.SCORING else view.upto
         self._past = Position(view.at, view.upto) if view.at else None
+        self._hides_later = view.hides_answers and self._past is not None
         self._is_mirror = hasattr(cluster, "mirror")
         self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
         self._lacks_parts = self._lacks_outlook = False
@@ -189,7 +193,8 @@ class FramePresenter:
         frame.update(self.present_line())
         frame["edits"] = self.render_edits()
         if self.view.has_timeline:
-            frame["timeline"] = self.draw_timeline()
+            frame["timeline"], frame["run_list"] = self.draw_timeline(), self.list_run()
+            frame["change_title"] = self._name_change()
             frame["forecast_lanes"] = self._draw_forecast_lanes()
         if self.view.page == "board":
             self._add_board(frame)
@@ -275,17 +280,25 @@ class FramePresenter:
     def draw_timeline(self) -> dict[str, Any] | None:
         if self._postpone_slow_part():
             return None
-        is_hidden = self.view.hides_answers
-        hides_later = is_hidden and self._past is not None
+        if self.view.opened is None:
+            return load_closed_timeline(self.cluster, self.seq, self.log.latest_change, hides_later=self._hides_later)
         return load_timeline(
             self.cluster,
             self.seq,
             self.view.opened,
-            hides_later=hides_later,
-            is_plain=is_hidden,
+            hides_later=self._hides_later,
+            is_plain=self.view.hides_answers,
             loaded=self.log.rows,
             change=self.log.latest_change,
         )
+
+    def list_run(self) -> RunListView | None:
+        if self._postpone_slow_part():
+            return None
+        return load_run_list(self.cluster, self.seq, hides_later=self._hides_later, loaded=self.log.rows)
+
+    def _name_change(self) -> str:
+        return name_change(self.cluster, self.log).replace("**", "") if self.log.change_rows else ""
 
     def _draw_forecast_lanes(self) -> object:
         if self.view.opened is None or self._pair is None or self.bar is None:

@@ -5,6 +5,7 @@ from typing import Any, Literal, NamedTuple, Required, Self, TypedDict
 
 from django.contrib.auth.models import AbstractUser, AnonymousUser
 
+from dashboard.board.run_list.schemas import RunListView
 from dashboard.board.stage.schemas import Stage
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.queue.schemas import Lane
@@ -19,7 +20,7 @@ PageName = Literal["board", "queue", "lanes", "quiet", "admin"]
 class View(NamedTuple):
     """What a page asks for. `at` is None for the latest event, and `after` is the event that the page shows now.
 
-    `opened` has the timeline's open lanes, or is None for one strip. The user selected `pod` at event `pod_seq`.
+    `opened` has the timeline's open lanes, or is None if it is closed. The user selected `pod` at event `pod_seq`.
     At `end_seq`, a Step has found nothing left to do.
     """
 
@@ -35,6 +36,7 @@ class View(NamedTuple):
     end_seq: int = 0
     after: int = 0
     is_replayed: bool = False  # whether the page has just stepped here from the past
+    is_playing: bool = False  # whether the page replays the past
 
     @property
     def has_timeline(self) -> bool:
@@ -75,6 +77,8 @@ class Frame(TypedDict, total=False):
     flags: dict[str, bool]
     edits: str
     timeline: dict[str, Any] | None
+    run_list: RunListView | None
+    change_title: str  # heads the status line during a run
     forecast_lanes: object
     lanes: list[Lane]
     stage: Stage

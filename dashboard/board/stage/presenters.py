@@ -1,5 +1,6 @@
 """Chooses the board's layout, and what explains the nodes at one moment."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -7,22 +8,26 @@ from typing import Any, NamedTuple
 from dashboard.board.frames.schemas import View
 from dashboard.board.picture.moments import choose_layout_seq
 from dashboard.board.presenters.state import FrameSnapshot
-from dashboard.board.stage.cycles import find_pod_cycle, find_telling_cycle, is_stepped_by_user
+from dashboard.board.stage.cycles import find_pod_cycle, is_stepped_by_user
 from dashboard.board.stage.forecast import present_differences, present_stage_forecast
 from dashboard.board.stage.nodes import load_stage_rows
-from dashboard.board.stage.reconcile import StageReconcile, load_resting_reconcile, load_step_reconcile
+from dashboard.board.stage.now import explain_absences, load_nodes_now
+from dashboard.board.stage.recent import RecentRun, read_recent_run, read_subject_pods
+from dashboard.board.stage.reconcile import StageReconcile, load_earlier_reconcile, load_step_reconcile
 from dashboard.board.stage.refusal import present_refusal
-from dashboard.board.stage.schemas import Stage, StageForecast, StageRefusal
+from dashboard.board.stage.schemas import Stage, StageForecast, StageRefusal, WaitingPod
 from dashboard.board.stage.start import RunStart, find_first_node_seq, load_run_start
 from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.loading import FaultyCycle, PresentedCycle, load_cycle_view, load_verdicts
 from dashboard.cycles.presenters.node_verdicts import present_verdicts
+from dashboard.cycles.presenters.pod_needs import list_pod_needs
 from dashboard.cycles.rows.cycle import build_cycle_rows
 from dashboard.cycles.rows.nodes import MAX_UNGROUPED
 from dashboard.cycles.schemas import RowsView
 from scheduler import store
+from scheduler.analysis.lives.facts import Reconcile
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.queue.entry import IN_FLIGHT, UNSCHEDULABLE
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import cycle_record
@@ -35,18 +40,19 @@ from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import Table
 from scheduler.what_if.tense import Tense
 
-_WATCHABLE_PACE = 4  # steps a second; above it, the next step would replace a cycle before it could be read
 _MAX_DOCK_MOVES = 12  # nodes that a row of the dock has room for
 
 
 class _Explanation(NamedTuple):
-    """At most one of the first three is set. Without any, the stage says what the last step changed."""
+    """At most one of the first three is set. Without a cycle or a reconcile, the stage has the nodes now."""
 
     cycle: PresentedCycle | None = None
     preview: RowsView | None = None
     reconcile: StageReconcile | None = None
     is_earlier: bool = False
+    is_stale: bool = False
     preview_verdicts: object = None
+    waiting: WaitingPod | None = None
 
 
 class StagePresenter:
@@ -64,6 +70,7 @@ class StagePresenter:
         self._is_saved_run = is_saved_run
         self._change = change or find_latest_change(cluster, snapshot.seq)
         self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
+        self._since = self._change.first_seq - 1 if self._change.first_seq else self._change.start_seq
 
     @cached_property
     def _rows_start(self) -> RunStart | None:
@@ -99,10 +106,14 @@ class StagePresenter:
         stage: Stage = {
             "layout": "rows" if self.has_rows else "picture",
             "start_seq": self._change.start_seq,
+            "since_seq": self._since,
             "is_earlier": shown.is_earlier,
+            "is_stale": shown.is_stale,
             "last_cycle": (latest["run_number"], latest["popped_seq"]) if latest else None,
         }
         verdicts = shown.preview_verdicts
+        if shown.waiting:
+            stage["waiting"] = shown.waiting
         if start := self._rows_start:
             rows = load_stage_rows(self._cluster, self._seq, start)
             stage = {**stage, **rows}
@@ -111,7 +122,10 @@ class StagePresenter:
                 stage["refusal"] = refusal
             elif changes and any(changes.values()):
                 stage["forecast"] = changes
-            elif result and result.rows and shown == _Explanation():
+            if not (shown.cycle or shown.reconcile or refusal):
+                stage["now"] = load_nodes_now(self._cluster, self._seq, self._since, rows["nodes"], start.resources)
+                stage["now"]["absences"] = explain_absences(self._cluster, self._seq, subject)
+            if result and result.rows:
                 stage["result"] = present_differences(result.rows, Tense.PAST)
         elif shown.cycle:
             with reveal_values():  # they were cached with the cycle, and read no sensitive value either
@@ -147,19 +161,22 @@ class StagePresenter:
         last = self._show_cycle(find_pod_cycle(self._cluster, self._seq, key))
         if place is None or self._view.hides_answers:
             return last
-        is_since_edit = last and last.cycle and last.cycle.view["popped_seq"] > self._change.last_seq
-        if self.has_rows and place == UNSCHEDULABLE and is_since_edit:
-            return last
+        if self.has_rows and place == UNSCHEDULABLE and last and last.cycle:
+            finished_seq = last.cycle.view["finished_seq"] or 0
+            if not self._is_stale(finished_seq, read_recent_run(self._cluster, self._since, self._seq, (), "")):
+                return last
         return self._preview_pod(key) or last
 
     def _preview_pod(self, key: str) -> _Explanation | None:
         with store.reading(self._cluster.pk, self._seq) as state:
             attempt = preview_attempt(state, key)
-            if attempt is None:
+            queued = state.queued(key)
+            if attempt is None or queued is None:
                 return None
             rows = build_cycle_rows(attempt, load_owner_styles(self._cluster.pk, state))
             verdicts = None if self.has_rows else present_verdicts(attempt, state)
-            return _Explanation(preview=rows, preview_verdicts=verdicts)
+            waiting = WaitingPod(pod=key, needs=list_pod_needs(queued.pod))
+            return _Explanation(preview=rows, preview_verdicts=verdicts, waiting=waiting)
 
     def _explain_refusal(self) -> StageRefusal | None:
         """Several budgets refuse whatever they allow, so there is no sum to show."""
@@ -169,25 +186,90 @@ class StagePresenter:
         if refusal is None or len(refusal.budgets) > 1:
             return None
         refused = read_refused_evictions(self._cluster)
-        follows_last_step = refused is not None and refused.first_seq == self._seq and not self._view.at
+        follows_last_step = refused is not None and refused.first_seq == self._seq
         if not follows_last_step and not self._rests():
             return None
         with reveal_values(), store.reading(self._cluster.pk, self._seq) as state:  # it reads no sensitive value
             return present_refusal(state, refusal)
 
     def _explain_moment(self, subject: ObjectKey | None) -> _Explanation:
-        snapshot = self._snapshot
-        if self._rests() and (resting := self._explain_rest(subject)):
-            return resting
-        if snapshot.step_rows is None:
-            return _Explanation(snapshot.presented_cycle)
-        if snapshot.has_uniteddeployments:
-            reconcile = load_step_reconcile(self._cluster, self._seq, is_saved_run=self._is_saved_run)
-            if reconcile:
-                return _Explanation(reconcile=reconcile)
-        if self._keeps_latest_cycle():
-            return _Explanation(snapshot.presented_cycle, is_earlier=True)
+        """Return the step's own decision, or else one that still holds, unless pods wait or were harmed."""
+        snapshot, latest = self._snapshot, self._snapshot.cycle
+        if latest and latest["outcome"] == "open":
+            return _Explanation(snapshot.presented_cycle, is_earlier=snapshot.step_rows is not None)
+        if not self._rests() and (own := self._explain_step()):
+            return own
+        is_mirror = hasattr(self._cluster, "mirror") and not self._view.at
+        if self._is_running or self._view.is_playing or is_mirror:
+            return self._explain_latest_decision()
+        return self._explain_pause(subject)
+
+    def _explain_step(self) -> _Explanation | None:
+        if self._snapshot.step_rows is None:
+            return _Explanation(self._snapshot.presented_cycle)
+        if not self._snapshot.has_uniteddeployments:
+            return None
+        reconcile = load_step_reconcile(self._cluster, self._seq, is_saved_run=self._is_saved_run)
+        return _Explanation(reconcile=reconcile) if reconcile else None
+
+    def _explain_latest_decision(self) -> _Explanation:
+        """During a run, other steps keep it in view, because a table between two cycles would flicker."""
+        recent, cycle_seq = read_recent_run(self._cluster, self._since, self._seq, (), ""), self._get_cycle_seq()
+        if split := self._show_reconcile([one for one in recent.reconciles if one.seq > cycle_seq]):
+            return split
+        if not cycle_seq:
+            return _Explanation()
+        is_stale = self._is_stale(cycle_seq, recent)
+        return _Explanation(self._snapshot.presented_cycle, is_earlier=True, is_stale=is_stale)
+
+    def _explain_pause(self, subject: ObjectKey | None) -> _Explanation:
+        """With a `subject`, its pods come first, and only its decisions count."""
+        cluster, seq, latest = self._cluster, self._seq, self._snapshot.cycle
+        cycle_pod = latest["pod"] if latest else ""
+        own = read_subject_pods(cluster, seq, subject, cycle_pod) if subject else None
+        queued = own.queued if own else []
+        if self.has_rows or not own:  # the rows have every workload's pods, and the picture's dock only one's
+            queued = queued + self._list_queued(UNSCHEDULABLE, BACKOFF, ACTIVE)
+        recent = read_recent_run(cluster, self._since, seq, queued, cycle_pod)
+        cycle_seq = self._get_cycle_seq()
+        holds = cycle_seq and (not own or own.has_cycle_pod) and not self._is_stale(cycle_seq, recent)
+        is_last_step = self._snapshot.step_rows is None
+        if holds and is_last_step and cycle_pod in recent.failed and not recent.has_harm:
+            return _Explanation(self._snapshot.presented_cycle)  # it has the same verdicts, and the preemption's too
+        older = own.unschedulable if own else [] if self._change.first_seq else self._list_queued(UNSCHEDULABLE)
+        if not (self.has_rows or self._change.has_steps):
+            older = []  # a dump opens with its bricks at their full size
+        waiting = [] if self._view.hides_answers else [*recent.failed, *older]
+        waiting.sort(key=lambda pod: own is not None and pod not in own.queued)
+        if waiting and (preview := self._preview_pod(waiting[0])):
+            return preview
+        if recent.has_harm:
+            return _Explanation()
+        if split := self._show_reconcile([one for one in recent.reconciles if not own or one.key == own.owner]):
+            return split
+        if holds and not recent.is_daemon:
+            return _Explanation(self._snapshot.presented_cycle, is_earlier=not is_last_step)
         return _Explanation()
+
+    def _list_queued(self, *names: str) -> list[str]:
+        """Return the pods of these queues that have cards."""
+        lanes = {str(lane["name"]): lane for lane in self._snapshot.lanes}
+        groups = (group for name in names for group in (lanes[name], *lanes[name].get("workloads", ())))
+        return [card["key"] for group in groups for card in group["cards"]]
+
+    def _get_cycle_seq(self) -> int:
+        """Return the last event of the latest cycle, or 0 if that came before the latest change."""
+        seq = self._snapshot.cycle["finished_seq"] or 0 if self._snapshot.cycle else 0
+        return seq if seq > self._since else 0
+
+    def _is_stale(self, cycle_seq: int, recent: RecentRun) -> bool:
+        return max(recent.changed_seq, self._change.last_seq) > cycle_seq
+
+    def _show_reconcile(self, reconciles: Sequence[Reconcile]) -> _Explanation | None:
+        for one in reconciles:
+            if shown := load_earlier_reconcile(self._cluster, one, self._seq, is_saved_run=self._is_saved_run):
+                return _Explanation(reconcile=shown, is_earlier=shown["seq"] != self._seq)
+        return None
 
     def _rests(self) -> bool:
         """A cycle that the user has stepped or gone to is shown, even if the run ends with it."""
@@ -201,38 +283,6 @@ class StagePresenter:
         if self._seq <= get_snapshot_seq(self._cluster):
             return True
         return not is_stepped_by_user(self._cluster, snapshot.cycle["finished_seq"] or 0)
-
-    def _explain_rest(self, subject: ObjectKey | None) -> _Explanation | None:
-        cluster, seq = self._cluster, self._seq
-        telling = self._show_cycle(find_telling_cycle(cluster, seq, subject)) if self._snapshot.cycle else None
-        is_imported = telling and telling.cycle and telling.cycle.view["popped_seq"] <= get_snapshot_seq(cluster)
-        if is_imported and not self.has_rows:
-            return _Explanation()  # a dump opens with its bricks at their full size
-        has_trouble = telling and telling.cycle and telling.cycle.view["outcome"] != "bound"
-        if not has_trouble and self._snapshot.has_uniteddeployments and (reconcile := self._find_split(subject)):
-            return _Explanation(reconcile=reconcile, is_earlier=reconcile["seq"] != seq)
-        return telling or (_Explanation() if subject else None)  # the last step may be about another workload
-
-    def _find_split(self, subject: ObjectKey | None) -> StageReconcile | None:
-        """Return the last reconcile of a UnitedDeployment that the change has written, if the headline is about it."""
-        for command in reversed(self._change.commands):
-            if reconcile := load_resting_reconcile(
-                self._cluster, command[0].first_seq, self._seq, is_saved_run=self._is_saved_run, subject=subject
-            ):
-                return reconcile
-        return None
-
-    def _keeps_latest_cycle(self) -> bool:
-        """Return whether the latest cycle stays after a step of another kind. On the picture, it would flicker."""
-        latest = self._snapshot.cycle
-        if latest is None:
-            return False
-        if latest["outcome"] == "open" or (hasattr(self._cluster, "mirror") and not self._view.at):
-            return True
-        if not self._is_running or latest["popped_seq"] < self._change.last_seq:
-            return False
-        pace = self._cluster.current_steps_per_second
-        return not self.has_rows or not pace or pace > _WATCHABLE_PACE
 
     def _show_cycle(self, number: int | None) -> _Explanation | None:
         snapshot = self._snapshot

@@ -4,27 +4,24 @@ The allocation and the stages are those of the reconcile. The pods and the nodes
 """
 
 from collections.abc import Iterable, Iterator
-from functools import reduce
-from operator import or_
 from typing import Any, TypedDict
 
-from django.db.models import Q
 from django.template.loader import render_to_string
 
 from dashboard.uniteddeployments.forms import DesiredSpec
 from dashboard.uniteddeployments.presenters.flow import count_pod_states
-from dashboard.uniteddeployments.presenters.last_change import find_last_change, recompute_reconcile
+from dashboard.uniteddeployments.presenters.last_change import recompute_reconcile
 from dashboard.uniteddeployments.presenters.plan import changes_workloads
 from dashboard.uniteddeployments.presenters.strip import build_strip
 from dashboard.uniteddeployments.presenters.subsets import build_rows, sum_rows
 from scheduler import store
+from scheduler.analysis.lives.facts import Reconcile
 from scheduler.analysis.node_bricks import MAX_CARDS
 from scheduler.analysis.rollout import RolloutPreview
 from scheduler.analysis.stepping import is_visible
-from scheduler.analysis.subsets import SubsetSummary, find_composite, list_parts
-from scheduler.analysis.workloads import find_top_owner
+from scheduler.analysis.subsets import SubsetSummary, find_composite
 from scheduler.engine.controllers.united_deployments import existing_subsets
-from scheduler.engine.events import Event, Reconciled, parse_subject_key
+from scheduler.engine.events import Event, Reconciled
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.labels.nodes import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey, Pod
@@ -36,15 +33,11 @@ from scheduler.engine.uniteddeployment.partitions import heeds_partitions
 from scheduler.engine.uniteddeployment.reasons import summarize_allocation
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
 from scheduler.models import Cluster
-from scheduler.models import Event as EventRow
 from scheduler.selectors.history import History, Position
-from scheduler.selectors.past import as_of
 from scheduler.selectors.reconciles import count_reconciles
-from scheduler.services.edit_marks import group_commands, load_edit_marks
 
 _KIND = "UnitedDeployment"
 _MAX_SUBSETS = 12  # as many as a small cluster has nodes
-_MAX_PARTS = 200  # of one command; SQLite limits the depth of a condition
 _MAX_SQUARES = 8  # pods that fit on one line of a card; more are counted
 
 
@@ -74,26 +67,13 @@ def load_step_reconcile(cluster: Cluster, seq: int, *, is_saved_run: bool = Fals
     return None
 
 
-def load_resting_reconcile(
-    cluster: Cluster, first_seq: int, seq: int, *, is_saved_run: bool = False, subject: ObjectKey | None = None
+def load_earlier_reconcile(
+    cluster: Cluster, reconcile: Reconcile, seq: int, *, is_saved_run: bool = False
 ) -> StageReconcile | None:
-    """Return the last reconcile up to `seq` that acted, of a UnitedDeployment that the edit at `first_seq` wrote.
-
-    With a `subject`, only its workload counts.
-    """
-    for key in _list_edited(cluster, first_seq):
-        with store.reading(cluster.pk, seq) as state:
-            if subject and find_top_owner(state, subject) != find_top_owner(state, key):
-                continue
-            workloads = ["/".join(part) for part in list_parts(state, key)]
-        began = find_last_change(as_of(cluster, seq), key, workloads)
-        if began is None or began.seq < first_seq:
-            continue
-        step = History(cluster, Position(began.seq)).find_next_step()
-        end_seq = min(step.end.seq, seq) if step else seq
-        if presented := _present_reconcile(cluster, key, began.seq, end_seq, seq, is_saved_run=is_saved_run):
-            return presented
-    return None
+    """Return a reconcile with the pods and nodes of event `seq`, or None if it neither failed nor changed anything."""
+    step = History(cluster, Position(reconcile.began_seq)).find_next_step()
+    end_seq = min(step.end.seq, seq) if step else seq
+    return _present_reconcile(cluster, reconcile.key, reconcile.began_seq, end_seq, seq, is_saved_run=is_saved_run)
 
 
 def _list_visible_reconciles(events: Iterable[Event]) -> Iterator[tuple[ObjectKey, int]]:
@@ -107,20 +87,6 @@ def _list_visible_reconciles(events: Iterable[Event]) -> Iterator[tuple[ObjectKe
         elif current and is_visible(event):
             yield current
             current = None
-
-
-def _list_edited(cluster: Cluster, first_seq: int) -> list[ObjectKey]:
-    """Steps can come between the writes of one kubectl or Helm command."""
-    commands = group_commands(mark for mark in load_edit_marks(cluster.pk) if mark.first_seq >= first_seq)
-    if not commands:
-        return []
-    writes = EventRow.objects.filter(
-        reduce(or_, [Q(seq__range=(part.first_seq, part.last_seq)) for part in commands[0][-_MAX_PARTS:]]),
-        cluster_id=cluster.pk,
-        kind__in=("ObjectAdded", "ObjectUpdated"),
-        object_key__startswith=f"{_KIND}/",
-    )
-    return [parse_subject_key(key) for key in sorted(set(writes.values_list("object_key", flat=True)))]
 
 
 def _present_reconcile(

@@ -3,6 +3,7 @@
 from typing import Literal, NotRequired, TypedDict
 
 from dashboard.cycles.rows.schemas import BarPod, NodeRow
+from dashboard.cycles.schemas import PodNeed
 
 
 class StageWorkload(TypedDict):
@@ -60,6 +61,33 @@ class StageRefusal(TypedDict):
     pods: list[CoveredPod]  # the refused ones first
 
 
+class PodDepartures(TypedDict):
+    """Pods of one top-level owner that have left a node for one reason, or are Terminating there."""
+
+    node: str
+    workload: str  # KIND/NAMESPACE/NAME
+    ending: str  # such as "evicted" or "deleted"
+    cause: str  # names are in backticks
+    pods: list[str]
+
+
+class NodesNow(TypedDict):
+    """What has happened since the latest change, or else since the start."""
+
+    arrived: list[str]  # keys of present pods
+    departures: list[PodDepartures]
+    earlier_departures: int  # the pods that those leave out
+    free: dict[str, list[str]]  # by node, for each resource of the bars
+    absences: NotRequired[dict[str, str]]  # by node, why it has no pod of the headline's DaemonSet
+
+
+class WaitingPod(TypedDict):
+    """The card of the pod whose verdicts the frame's `preview` has."""
+
+    pod: str
+    needs: list[PodNeed]
+
+
 class StageRows(TypedDict, total=False):
     """The left part of a small cluster's rows. Their height is that for `start_count` nodes."""
 
@@ -73,8 +101,12 @@ class StageRows(TypedDict, total=False):
 class Stage(StageRows):
     layout: Literal["rows", "picture"]
     start_seq: int  # of the run
+    since_seq: int  # the event before the latest change, or else the start
     is_earlier: bool  # whether the frame's cycle or reconcile is not the last step
+    is_stale: bool  # whether a node or its pods have changed since that cycle
     last_cycle: tuple[int, int] | None  # its number in the run, and its first event
     forecast: NotRequired[StageForecast]
-    result: NotRequired[list[Difference]]  # of a change whose run had no cycle for the headline's workload
+    result: NotRequired[list[Difference]]  # of the change; beside the picture, only the headline's workload
+    now: NotRequired[NodesNow]
+    waiting: NotRequired[WaitingPod]
     refusal: NotRequired[StageRefusal]

@@ -65,14 +65,26 @@ def present_lanes(
     been in backoff, preempted or evicted by now. `placed` counts the bindings since the latest change, or is None if
     the lives begin after that. Pass the edits that are `loaded`, and the latest `change`, if they are at hand.
     """
-    has_end = lives.seq >= run.ranges[-1].last
     marks = load_edit_marks(cluster.pk)
     edits = _list_edits(cluster, run, lives, marks, loaded)
-    change = change or find_latest_change(cluster, run.seq, marks)
+    picture = present_run(cluster, run, lives, opened, affected, effects=effects, edits=edits)
+    summary = _summarize_run(cluster, run, lives, change or find_latest_change(cluster, run.seq, marks))
+    return {**summary, "picture": picture, "is_strip": opened is None}
+
+
+def load_closed_timeline(cluster: Cluster, seq: int, change: LatestChange, *, hides_later: bool) -> dict[str, Any]:
+    run = find_run(cluster, seq)
+    with reading_lives(cluster, run.seq, run, hides_later=hides_later) as lives:
+        return _summarize_run(cluster, run, lives, change)
+
+
+def _summarize_run(cluster: Cluster, run: RecordedRun, lives: Lives, change: LatestChange) -> dict[str, Any]:
+    """Return `present_lanes` without a picture."""
+    has_end = lives.seq >= run.ranges[-1].last
     since = change.first_seq or change.start_seq
     is_counted = since >= lives.first_seq
     return {
-        "picture": present_run(cluster, run, lives, opened, affected, effects=effects, edits=edits),
+        "picture": None,
         "placed": lives.placements.count_changes(since, run.seq) if is_counted else None,
         "cycle": lives.cycle.get(run.seq),
         "run_cycle": count_started_cycles(cluster.pk, run.seq),
@@ -81,7 +93,6 @@ def present_lanes(
         "is_progress_steady": lives.last_changed.count_changes(since, run.seq) <= _MAX_SUBJECT_CHANGES,
         "end_seq": None if has_end and not run.is_undone else lives.seq,
         "is_whole": has_end and lives.first_seq <= run.start_seq,
-        "is_strip": opened is None,
         "is_undone": run.is_undone,
         "has_setback": lives.setback_seq is not None and lives.setback_seq <= run.seq,
     }

@@ -77,4 +77,6 @@ def describe_eviction(pod: Pod, node: Node | None, at_us: int, *, has_waited: bo
     duration = f" for {age(waited_us)}" if limit and waited_us >= SECOND_US else ""
     if taint.key in UNREADY_TAINTS.values():
         return f"`{node.name}` was {'unreachable' if taint.key == UNREACHABLE else 'not ready'}{duration}"
-    return f"`{node.name}` {'had' if duration else 'has'} the NoExecute taint `{taint.key}`{duration}"
+    if limit:
+        return f"it tolerated the taint `{taint.key}` for only {age(limit * SECOND_US)}"
+    return f"`{node.name}` has the NoExecute taint `{taint.key}`"

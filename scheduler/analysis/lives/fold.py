@@ -192,7 +192,7 @@ class Lives:
             return
         if isinstance(change, events.ObjectPatched):
             key = kind, change.namespace, change.name
-            if (old := self._get_object(key)) is None or _is_routine(change):
+            if (old := self.get_object(key)) is None or _is_routine(change):
                 return
             new = patch_object(kind, old, change.patch)
         else:
@@ -206,14 +206,15 @@ class Lives:
         else:
             self._add_pod(new)
 
-    def _get_object(self, key: ObjectKey) -> KubernetesObject | None:
+    def get_object(self, key: ObjectKey) -> KubernetesObject | None:
+        """Return a pod, a node or a workload as of the last event. Its status may be older."""
         if key[0] == "Pod":
             return self._pods.get(f"{key[1]}/{key[2]}")
         return self._nodes.get(key[2]) if key[0] == "Node" else self._ownership.workloads.get(key)
 
     def _follow_deletion(self, change: events.ObjectDeleted) -> None:
         key = change.object_kind, change.namespace, change.name
-        old = self._get_object(key)
+        old = self.get_object(key)
         if isinstance(old, Pod):
             cause, ending = self._explain_deletion(old, change.cause, change.by)
             if self.by_pod[old.key][-1].stretches[-1].place == TERMINATING:

@@ -25,7 +25,7 @@ import { getTaskKey, listParts, WINNER } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
 import { overlayReported } from '../rows/reported.js';
-import { followSteps, hasFirstFrame, isDockOpen, showsPicture } from '../shown-cycle.js';
+import { followSteps, hasFirstFrame, isDockOpen, showsPicture, showsResult } from '../shown-cycle.js';
 import { buildDifferences, buildResult } from '../board/stage/differences.js';
 import { buildMoment, describeSubject } from '../board/stage/heading.js';
 import { Places } from '../board/stage/places.js';
@@ -49,11 +49,15 @@ const buildLink = (text, onclick) => h('button', { class: 'rows-link', type: 'bu
 const identifyPosition = (state) =>
   `${state.cluster.seq} ${state.upto} ${state.cycle?.number} ${Boolean(getAskingRows(state))}`;
 
+/** @param {RowsView} view */
+const omitAttempt = (view) => ({ ...view, attempt: undefined, scores: undefined, preemption: undefined });
+
 /** Return what the rows are `of`, and the frame's `own` view of that. @param {any} state */
 function chooseRows(state) {
   const asking = getAskingRows(state);
   if (asking) return { of: 'question', own: asking };
-  if (state.preview) return { of: 'pod', own: state.preview };
+  if (showsResult(state)) return { of: 'nodes', own: state.step_rows ?? omitAttempt(state.cycle.node_rows) };
+  if (state.preview && !state.hidesAnswers) return { of: 'pod', own: state.preview };
   if (state.cycle) return { of: 'cycle', own: state.cycle.node_rows };
   return { of: 'nodes', own: state.step_rows };
 }
@@ -154,6 +158,7 @@ export class NodeRows extends HTMLElement {
       state.preview,
       state.reconcile,
       chooseForm(state),
+      showsResult(state),
       isPlaying(state),
       state.hidesAnswers,
       getAskingRows(state),
@@ -278,9 +283,9 @@ export class NodeRows extends HTMLElement {
   choosePanel() {
     const { reconcile, stage } = this.state;
     if (getAskingRows(this.state)) return null;
+    if (showsResult(this.state)) return () => buildResult(stage.result);
     if (reconcile) return (/** @type {any} */ rows) => buildReconcile(reconcile, rows, this.base);
     if (stage?.refusal) return (/** @type {unknown} */ rows) => (rows ? [] : buildBudgetNote(stage.refusal));
-    if (stage?.result) return () => buildResult(stage.result);
     return stage?.forecast && hasForecast(this.state) ? () => buildDifferences(stage.forecast) : null;
   }
 
@@ -299,6 +304,7 @@ export class NodeRows extends HTMLElement {
         nodes,
         forecast,
         refusal,
+        now: hasPanel || view.question || next ? undefined : stage.now,
         is_earlier: stage.is_earlier && !view.question,
       });
       return { ...joined, nodes: joined.nodes.map((node) => this.places.arrangePods(node)) };
@@ -346,6 +352,7 @@ export class NodeRows extends HTMLElement {
       'data-phase': view.attempt?.phase,
       'data-weights': hasWeights,
       'data-panel': view.has_panel,
+      'data-stale': isOwn && stage?.is_stale,
       'data-loading': this.detail.isLoading,
     });
     setProps(this.notes, { 'data-failed': this.detail.get(this.state) === null });

@@ -10,7 +10,7 @@ import { morph, morphInert } from '../morph.js';
 import { drawCyclePod, drawEarlierLabel } from '../queue/cycle-pod.js';
 import { drawBrick, drawPod, drawWorkload, linkToTable, listSharedLines } from '../queue/pod-card.js';
 import { WorkloadIndex } from '../board/picture/workload-index.js';
-import { getShownCycle, hasFirstFrame, showsPicture } from '../shown-cycle.js';
+import { getShownCycle, hasFirstFrame, isDockOpen, showsPicture } from '../shown-cycle.js';
 import { startFlights } from '../board/stage/flight.js';
 import { isPlaying } from '../swap.js';
 import { Arrivals } from './lane-arrivals.js';
@@ -83,15 +83,17 @@ class QueueColumn extends HTMLElement {
     const { lanes, cluster, ui } = state;
     const cycle = state.cycle?.outcome === 'open' ? state.cycle : getShownCycle(state);
     const question = getAskingRows(state)?.question ?? (hasFirstFrame(state) ? state.step_rows.next_cycle : null);
+    const waiting = !question && !state.hidesAnswers && (!showsPicture(state) || isDockOpen(state)) &&
+      state.stage?.waiting;
     const hint = describeIdle(state);
     const form = this.chooseForm(state);
     const isEarlier = Boolean(cycle && !question && state.stage?.is_earlier);
     this.index.draw(form === 'cards' ? null : getPicture(state));
     setProps(this, { 'data-form': form });
-    const inputs = [lanes, cluster, cycle, isEarlier, question, hint, form, ui.selected, ui.openWorkload];
+    const inputs = [lanes, cluster, cycle, isEarlier, question, waiting, hint, form, ui.selected, ui.openWorkload];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     this.drawn = inputs;
-    this.drawCycle(cycle, question, hint, isEarlier);
+    this.drawCycle(cycle, question, waiting, hint, isEarlier);
     this.drawQueues(state, form === 'bricks');
     const [moved] = this.arrivals.of(lanes);
     if (moved && !isPlaying(state)) this.reveal(moved);
@@ -137,17 +139,22 @@ class QueueColumn extends HTMLElement {
     if (card && list) list.scrollTop += card.getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
   }
 
-  /** @param {any} cycle @param {any} question about the next cycle, in place of one @param {string} hint @param {boolean} isEarlier */
-  drawCycle(cycle, question, hint, isEarlier) {
+  /**
+   * @param {any} cycle @param {any} question about the next cycle, in place of one
+   * @param {any} waiting the pod whose verdicts the nodes have, in place of one @param {string} hint @param {boolean} isEarlier
+   */
+  drawCycle(cycle, question, waiting, hint, isEarlier) {
     const hasFailed = cycle?.outcome === 'unschedulable' && cycle.evaluated > 0 && !cycle.feasible;
-    const shown = question ? { number: 0, attempt: 0, pod: question.pod.key, needs: question.needs } : cycle;
+    const other = question ? { pod: question.pod.key, needs: question.needs } : waiting;
+    const shown = other ? { number: 0, attempt: 0, ...other } : cycle;
     const parts = shown ? drawCyclePod(shown, this.base) : [hint];
-    morph(this.pod, isEarlier ? drawEarlierLabel(cycle) : '', ...parts);
+    const label = waiting ? h('p', { class: 'cycle-pod-when' }, 'Waiting ') : isEarlier ? drawEarlierLabel(cycle) : '';
+    morph(this.pod, label, ...parts);
     setProps(this.pod, {
       'data-empty': !shown,
       'data-next': Boolean(question),
-      'data-earlier': isEarlier,
-      'aria-label': question ? 'Pod of the next cycle' : 'Pod of the shown cycle',
+      'data-earlier': isEarlier || Boolean(waiting),
+      'aria-label': question ? 'Pod of the next cycle' : waiting ? 'Pod that waits' : 'Pod of the shown cycle',
     });
     const isPopped = Boolean(cycle) && !isEarlier && !cycle.is_own; // the pods of the user's scheduler are in no queue
     const isEarly = isPopped && Boolean(cycle.is_from_backoff);

@@ -32,9 +32,7 @@ function showSwitch(input, isOn) {
 }
 
 class RunControls extends HTMLElement {
-  buttons = ['', '', HAS_LANES ? ' button-primary' : '', ''].map((look) =>
-    h('button', { class: `button${look}`, type: 'button' })
-  );
+  buttons = Array.from({ length: 4 }, () => h('button', { class: 'button', type: 'button' }));
   byPhase = h('input', { type: 'checkbox', role: 'switch' });
   phaseLabel = h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'By phase');
   hidesAnswers = h('input', { type: 'checkbox', role: 'switch' });
@@ -93,6 +91,8 @@ class RunControls extends HTMLElement {
     labelButton(back, 'back', 'Back', 'B', isFirst ? AT_FIRST : '');
     labelButton(step, 'step', 'Step', 'S', findObstacle('next'));
     labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', RUN_KEY, findObstacle('run'));
+    step.classList.toggle('button-primary', HAS_LANES && !isRunning);
+    run.classList.toggle('button-primary', HAS_LANES && Boolean(isRunning));
     this.toEnd.disabled = Boolean(findObstacle('run'));
     showSwitch(this.byPhase, byPhase);
     showSwitch(this.hidesAnswers, hidesAnswers);

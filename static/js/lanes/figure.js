@@ -11,7 +11,6 @@ const ROOM = 5; // rows that are in view
 const MARGIN = 3;
 const LEAST = 2; // px of a bar's width and a band's height
 const LEAST_STATE = 3; // px
-const STRIP_MARGIN = 9;
 const LETTER = 6.5;
 const ACTIVE = { name: 'ActiveQ or in a cycle', fill: '--ok-mark' };
 const PLACED = { name: 'on a node', fill: '--bar-2', line: '--control' };
@@ -93,13 +92,13 @@ function mergeColumns(edges) {
 }
 
 /** @param {Lane} lane @param {number} top @param {number} bottom @param {number[]} edges @returns {Shape[]} */
-function outlineBands({ bands: exact = [], is_strip: isStrip, scale: peak = 1 }, top, bottom, edges) {
+function outlineBands({ bands: exact = [], scale: peak = 1 }, top, bottom, edges) {
   const drawn = mergeColumns(edges);
   const bands = exact.map(({ shade, counts }) => ({ shade, counts: drawn.map((index) => counts[index]) }));
   const columns = edges.slice(1).map((_, index) => bands.map(({ counts }) => counts[index]));
   const sum = (/** @type {number[]} */ numbers) => numbers.reduce((total, number) => total + number, 0);
   const room = bottom - top;
-  const scale = isStrip ? room : room / Math.max(peak, ...columns.map(sum));
+  const scale = room / Math.max(peak, ...columns.map(sum));
   const levels = columns.map((counts) => {
     const heights = counts.map((count) => count && Math.max(LEAST, count * scale));
     const squeeze = Math.min(1, room / sum(heights));
@@ -131,8 +130,7 @@ export function buildFigure(picture, width) {
   let height = 0;
   const shapes = measureLanes(picture.lanes).flatMap((laneHeight, index) => {
     const lane = picture.lanes[index];
-    const margin = lane.is_strip ? STRIP_MARGIN : MARGIN;
-    const [top, bottom] = [height + margin, height + laneHeight - margin];
+    const [top, bottom] = [height + MARGIN, height + laneHeight - MARGIN];
     height += laneHeight;
     return [...outlineBars(lane, top, bottom, width), ...outlineBands(lane, top, bottom, edges)];
   });

@@ -8,9 +8,9 @@ import { drawLegend } from './pod-lanes.js';
 import { followPointer } from './pointer.js';
 
 /** @typedef {import('./types.js').Picture} Picture */
-/** @typedef {{picture: Picture, run_cycle: number, clock: string, progress: string, end_seq: number | null, is_strip: boolean, is_whole: boolean, is_undone: boolean}} Run */
+/** @typedef {{picture: Picture | null, run_cycle: number, clock: string, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
 
-const [STRIP_PX, FULL_PX] = [36, 156];
+const [CLOSED_PX, FULL_PX] = [36, 156];
 const MAX_OPENED = 8; // as in dashboard/board/frames/forms.py
 const CHOICE = 'lanes';
 const HIDDEN = 'The rest is hidden.';
@@ -23,7 +23,7 @@ function describeRun({ picture, is_whole: isWhole, is_undone: isUndone }, hidesA
     isSaved && (isMirror() ? 'Saved read-only.' : 'Simulated by Podium, and saved read-only.'),
     isUndone && 'This run was undone.',
     !isWhole && 'Part of a long run: select either end for more.',
-    !picture.lanes.length && 'Nothing has happened to a pod yet.',
+    picture?.lanes.length === 0 && 'Nothing has happened to a pod yet.',
   ].filter(Boolean).join(' ');
 }
 
@@ -38,7 +38,7 @@ class RunLanes extends HTMLElement {
   shown = null;
   /** @type {Picture | null} the pods that the latest edit affects, in place of the run */
   forecast = null;
-  isStrip = true;
+  isClosed = true;
 
   get lanes() {
     return /** @type {import('./pod-lanes.js').PodLanes} */ (this.querySelector('pod-lanes'));
@@ -46,7 +46,7 @@ class RunLanes extends HTMLElement {
 
   /** The px by which open lanes will grow once there are several. */
   get spareHeight() {
-    return this.matches('[data-lanes="0"], [data-lanes="1"]') && !this.isStrip
+    return this.matches('[data-lanes="0"], [data-lanes="1"]') && !this.isClosed
       ? Math.max(0, FULL_PX - this.lanes.offsetHeight)
       : 0;
   }
@@ -62,7 +62,7 @@ class RunLanes extends HTMLElement {
     this.lanes.addEventListener('keydown', (event) => this.handleKey(event));
     this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
     new ResizeObserver(() => {
-      const height = `${Math.max(0, this.offsetHeight - STRIP_PX)}px`;
+      const height = `${Math.max(0, this.offsetHeight - CLOSED_PX)}px`;
       document.documentElement.style.setProperty('--lanes-h', height);
       this.parentElement?.style.setProperty('--foot-lanes-h', height);
     }).observe(this);
@@ -70,24 +70,24 @@ class RunLanes extends HTMLElement {
 
   /** @param {any} state */
   update(state) {
-    this.isStrip = !state.openLanes;
+    this.isClosed = !state.openLanes;
     this.run = state.timeline;
-    this.forecast = this.isStrip || state.hidesAnswers ? null : state.forecast_lanes;
+    this.forecast = this.isClosed || state.hidesAnswers ? null : state.forecast_lanes;
     setProps(this, {
-      'aria-busy': String(!this.run || this.run.is_strip !== this.isStrip),
-      'data-strip': this.isStrip,
+      'aria-busy': String(!this.run || !(this.isClosed || this.run.picture)),
+      'data-closed': this.isClosed,
       'data-forecast': Boolean(this.forecast),
     });
-    setProps(this.querySelector('.run-toggle'), { 'aria-expanded': String(!this.isStrip) });
+    setProps(this.querySelector('.run-toggle'), { 'aria-expanded': String(!this.isClosed) });
     this.markStart(state);
     this.draw(state.hidesAnswers);
   }
 
-  /** Before the first step or edit, a strip would look like a finished run. With nothing to come, it is left out. @param {any} state */
+  /** Before the first step or edit, and with nothing to come, it is left out. @param {any} state */
   markStart({ flags, past, lanes }) {
     const isUnstarted = !past && !isSaved && !isMirror() && flags.is_at_start;
     const hasEmptyQueues = Boolean(lanes?.every((/** @type {{count: number}} */ queue) => !queue.count));
-    setProps(this, { 'data-unstarted': isUnstarted, hidden: isUnstarted && flags.is_done && hasEmptyQueues });
+    setProps(this, { hidden: isUnstarted && flags.is_done && hasEmptyQueues });
   }
 
   /** @param {boolean} hidesAnswers */
@@ -106,7 +106,7 @@ class RunLanes extends HTMLElement {
     this.lanes.show(picture);
   }
 
-  /** @param {string[] | null} openLanes null for one strip */
+  /** @param {string[] | null} openLanes null for the run's list */
   setOpenLanes(openLanes) {
     this.store.dispatch({ type: 'part', part: { openLanes } });
   }
@@ -127,7 +127,7 @@ class RunLanes extends HTMLElement {
   /** No key here extends the run. @param {KeyboardEvent} event */
   handleKey(event) {
     const { stepper, run } = this;
-    if (!run || event.altKey || event.ctrlKey || event.metaKey) return;
+    if (!run?.picture || event.altKey || event.ctrlKey || event.metaKey) return;
     const { flags, now } = run.picture;
     const goToFlag = (/** @type {{seq: number} | undefined} */ flag) => flag && stepper.goTo(flag.seq);
     /** @type {Record<string, () => unknown>} */

@@ -8,8 +8,16 @@
 /** @typedef {{x: number, label: string, is_cut?: boolean}} Tick */
 /**
  * @typedef {{name: string, title?: string, tag?: string, note?: string, href?: string, fold?: string, is_open?: boolean,
- *   is_current?: boolean, is_strip?: boolean, depth?: number, scale?: number, bars?: Bar[], bands?: Band[]}} Lane
+ *   is_current?: boolean, depth?: number, scale?: number, bars?: Bar[], bands?: Band[]}} Lane
  */
 /** @typedef {{lanes: Lane[], stops: Stop[], ticks: Tick[], flags: Flag[], now: number, has_future: boolean}} Picture */
+
+/**
+ * The run's list, as in dashboard/board/run_list/schemas.py.
+ * @typedef {{id: string, tone: string, text: string, detail: string, title: string, count: number, seq: number,
+ *   next_seq: number, is_later: boolean, pause: string}} ListEntry
+ * @typedef {{entries: ListEntry[], earlier: number, later: number, current: string, chapter_seq: number,
+ *   sentence: string, since: string}} RunListView
+ */
 
 export {};

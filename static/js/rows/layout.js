@@ -22,7 +22,7 @@ const TOTAL = 104; // likewise
 const [USUAL_SCORES, CLASSIC_SCORES] = [414, 516]; // kept free, so that the bars stay in place when scores come
 const LEAST_STRETCH = 0.9; // of score columns; if they need more room than that leaves, the rows scroll
 const GROUPED_LETTERS = 20; // kept free for names where each step lists other nodes
-const [FREE, GUESS, LEAST_PREEMPT] = [92, 56, 150];
+const [FREE, NOW_FREE, GUESS, LEAST_PREEMPT] = [92, 64, 56, 150];
 export const TALL_ROW = 64; // on the stage, it has room for a line of pods below the bar
 const [MIN_STAGE_ROW, MAX_STAGE_ROW] = [32, 96];
 const AROUND_STAGE = 252; // the least: headings, reduce tasks, the difference, the legend and the foot
@@ -83,6 +83,7 @@ function chooseMode({ attempt, scores, stage, has_panel: hasPanel }, width) {
   if (width < COMPACT_BELOW) return 'compact';
   if (stage?.refusal) return 'budget';
   if (hasPanel) return 'panel';
+  if (stage?.now) return 'now';
   if (!attempt) return 'step';
   if (scores) return 'scores';
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
@@ -95,6 +96,7 @@ function computeWidths(view, mode, plugins, width) {
   const rest = width - name - bar;
   if (mode === 'panel') return { name, bar, result: rest };
   if (mode === 'budget') return { name, bar, ...divideBudget(rest) };
+  if (mode === 'now') return { name, bar, ...divideNow(view, rest) };
   if (mode === 'step') return { name, bar, ...divideStep(view, rest) };
   if (mode === 'unscored') return { name, bar, filter: FILTER, map: rest - FILTER - TOTAL, total: TOTAL };
   if (mode === 'no-fit') return { name, bar, ...divideNoFit(view, rest) };
@@ -132,6 +134,12 @@ function measureColumn({ scheduler, scores }, { normalizes, whole_list: isWholeL
 /** The last column has a sentence. @param {number} width */
 function divideBudget(width) {
   return { covers: 0.25 * width, ready: 0.17 * width, needed: 0.24 * width, allowed: 0.34 * width };
+}
+
+/** A waiting pod's verdicts take the place of the free room. @param {RowsView} view @param {number} width @returns {Record<string, number>} */
+function divideNow({ attempt }, width) {
+  if (attempt) return { filter: 0.45 * width, pods: 0.55 * width };
+  return { pods: width - NOW_FREE - FREE, 'free 0': NOW_FREE, 'free 1': FREE };
 }
 
 /** What is free, and then the step's change or the guess. @param {RowsView} view @param {number} width */

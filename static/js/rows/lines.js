@@ -5,6 +5,7 @@ import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { buildBarCell } from '../board/stage/bar-cell.js';
 import { buildNodeCell } from '../board/stage/node-cell.js';
+import { buildNowCells } from '../board/stage/nodes-now.js';
 import { buildBudgetCells, buildCompactBudgetCell, listRefused } from '../board/stage/refusal.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText, offerNode } from './cells.js';
@@ -257,6 +258,8 @@ function buildResults(scene, node, height) {
     return mode === 'compact' ? [buildCompactBudgetCell(refusal, name)] : buildBudgetCells(refusal, name, height);
   }
   if (scene.view.has_panel || node.is_gone) return [];
+  const now = scene.view.stage?.now;
+  if (now && !(attempt && mode === 'compact')) return buildNowCells(scene, now, node, height);
   if (scene.view.question) {
     return [...(mode === 'compact' ? [] : buildStepCells(layout, node)), buildGuess(scene, name)];
   }

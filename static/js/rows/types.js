@@ -43,9 +43,11 @@
  * @typedef {{key: string, name: string, node: string, problem: string, refusal: string}} CoveredPod
  * @typedef {{heading: string, budget: string, selection: string, ready: number | null, needed: number | null, rule: string,
  *   allowed: number, note: string, pods: CoveredPod[]}} StageRefusal
+ * @typedef {{arrived: string[], departures: {node: string, workload: string, ending: string, cause: string, pods: string[]}[],
+ *   earlier_departures: number, free: Record<string, string[]>, absences?: Record<string, string>}} NodesNow
  * @typedef {{title: string, resources: string[], start_count: number, nodes: NodeRow[], is_earlier: boolean,
  *   workloads: {key: string, requests: string, rules: string, figure: string, is_short: boolean}[],
- *   result?: Difference[], forecast?: StageForecast,
+ *   is_stale: boolean, now?: NodesNow, result?: Difference[], forecast?: StageForecast,
  *   refusal?: StageRefusal}} Stage
  */
 
@@ -54,7 +56,7 @@
  * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'} | {kind: 'difference'} | {kind: 'no-node'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
- * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'panel' | 'budget'} Mode
+ * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'now' | 'panel' | 'budget'} Mode
  * @typedef {{mode: Mode, columns: {key: string, width: number}[], plugins: Column[], lines: Line[]}} Layout
  */
 export {};

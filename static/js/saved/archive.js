@@ -11,6 +11,12 @@
 const MAX_MOVES = 100; // a page of scheduler/selectors/moves.py
 const UNSAVED_ROW = { error: 'This file has no arithmetic for this node.' };
 
+/** @param {any} frame @param {object} decision its `cycle`, `verdicts` and `reconcile` @param {boolean} isStale */
+function showEarlier(frame, decision, isStale) {
+  const { now: _now, waiting: _waiting, result: _result, refusal: _refusal, ...stage } = frame.stage;
+  Object.assign(frame, decision, { preview: null, stage: { ...stage, is_earlier: true, is_stale: isStale } });
+}
+
 export class Archive {
   /** @param {Index} index @param {string[]} parts */
   constructor(index, parts) {
@@ -54,7 +60,9 @@ export class Archive {
     const place = target ? new URLSearchParams({ at: String(target.at ?? ''), upto: target.upto }) : query;
     const position = positions[this.locate(place)];
     const event = events[position.seq];
-    const frame = { ...this.expand(position.frame), timeline: this.drawLanes(event, query) };
+    const list = this.expand(event[query.has('hide') ? 'hidden list' : 'list']);
+    const frame = { ...this.expand(position.frame), timeline: this.drawLanes(event, query), run_list: list };
+    if (query.has('playing') && position !== positions.at(-1)) this.keepDecision(frame, position);
     if (query.get('by') === 'phase') Object.assign(frame, this.expand(position['by phase']));
     if (Number(query.get('selected')) === position.seq) this.explainPod(frame, query.get('pod'));
     if (query.has('hide')) Object.assign(frame, this.expand(event.hidden));
@@ -70,8 +78,17 @@ export class Archive {
     if (!position || frame.cycle?.number === position.cycle) return;
     if (position.deletedSeq <= frame.cluster.seq) return; // that cycle was a namesake's
     const { cycle, verdicts } = this.expand(position.frame);
-    const stage = { ...frame.stage, is_earlier: true, result: undefined, refusal: undefined };
-    Object.assign(frame, { cycle, verdicts, reconcile: null, stage });
+    showEarlier(frame, { cycle, verdicts, reconcile: null }, false);
+  }
+
+  /** In a replay, a step that decides nothing keeps the last decision. @param {any} frame @param {Position} position */
+  keepDecision(frame, position) {
+    if (position.isDecision) return;
+    const isEarlier = (/** @type {Position} */ one) => one.seq > frame.stage.since_seq && one.seq < position.seq;
+    const last = this.index.positions.findLast((one) => one.isDecision && isEarlier(one));
+    if (!last) return;
+    const { cycle, verdicts, reconcile } = this.expand(last.frame);
+    showEarlier(frame, { cycle, verdicts, reconcile }, Boolean(cycle) && position.changedSeq > last.seq);
   }
 
   /** Put a part together, as a copy that the caller may keep. See dashboard/saved_runs/parts.py. @param {number} number @returns {any} */
@@ -116,9 +133,8 @@ export class Archive {
 
   /** Lanes are stored open. @param {Answers} event @param {URLSearchParams} query */
   drawLanes(event, query) {
-    const run = this.expand(
-      event[`${query.has('hide') ? 'hidden ' : ''}${query.has('lanes') ? 'lanes' : 'strip'}`],
-    );
+    const run = this.expand(event[query.has('hide') ? 'hidden lanes' : 'lanes']);
+    if (!query.has('lanes')) return { ...run, picture: null };
     /** @type {Lane[]} */ const lanes = [];
     let closedDepth = Infinity;
     for (const lane of run.picture.lanes) {

@@ -125,3 +125,21 @@ def test_the_stage_has_the_budgets_sum_and_marks_what_the_whole_drain_placed(kub
     ]
     new = {pod["key"] for node in stage["nodes"] for pod in node["bar"]["pods"] if pod["is_new"]}
     assert new == {f"default/{name}" for name in moved}
+
+
+@pytest.mark.sqlite_only
+def test_a_finished_drain_keeps_its_refusals(kube, cluster):
+    assert evict(kube, **DRAIN) == 429
+    kube.create(PODS, build_pod("spare", labels={"app": "api"}, nodeName="node-0"))
+    kube.run()
+    assert evict(kube, **DRAIN) < 300
+    kube.run()
+    cluster.refresh_from_db()
+    frame = FramePresenter(cluster, View("board"), Rights()).present()
+    [entry] = [entry for entry in frame["run_list"]["entries"] if entry["id"].startswith("refused")]
+    assert entry["title"] == "1 eviction was refused by budget `api`."
+    assert [one["cause"] for one in frame["stage"]["now"]["departures"]] == [
+        "evicted later: budget `api` refused at first"
+    ]
+    earlier = FramePresenter(cluster, View("board", at=entry["seq"]), Rights()).present()
+    assert (earlier["run_list"]["current"], earlier["stage"]["refusal"]["needed"]) == (entry["id"], 2)

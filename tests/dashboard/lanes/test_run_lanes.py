@@ -15,7 +15,7 @@ from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
 from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
-from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status, fetch_timeline
+from tests.dashboard.board.frames.fetching import fetch_status, fetch_timeline
 from tests.dashboard.board.status.status_line import read_detail
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -30,7 +30,7 @@ QUEUES = ("active", "backoff", "unschedulable", "gated")
 
 def get(client, cluster, is_strip=False, **query):
     if is_strip:
-        return fetch_frame(client, cluster.name, page="lanes", **query)["timeline"]
+        return client.get(f"/c/{cluster.name}/run.json", {"strip": 1}).json()  # only this released route has one
     return fetch_timeline(client, cluster.name, page="lanes", **query)
 
 

@@ -5,7 +5,8 @@ import re
 import pytest
 from django.utils.html import strip_tags
 
-from dashboard.board.stage.reconcile import load_resting_reconcile, load_step_reconcile
+from dashboard.board.stage.reconcile import load_step_reconcile
+from dashboard.compat.resting_stage import load_resting_reconcile
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position

@@ -4,10 +4,10 @@
 /** What has not changed stays the same object. @param {any} before @param {{parts: any}} changes */
 export function applyChanges(before, { parts }) {
   const frame = { ...before, ...parts };
-  for (const name of ['picture', 'stage']) {
-    if (!parts[name]?.nodes) continue;
-    const findNode = (/** @type {any} */ node) => (typeof node === 'number' ? before[name].nodes[node] : node);
-    frame[name] = { ...parts[name], nodes: parts[name].nodes.map(findNode) };
+  for (const [name, field] of [['picture', 'nodes'], ['stage', 'nodes'], ['run_list', 'entries']]) {
+    if (!parts[name]?.[field]) continue;
+    const findItem = (/** @type {any} */ item) => (typeof item === 'number' ? before[name][field][item] : item);
+    frame[name] = { ...parts[name], [field]: parts[name][field].map(findItem) };
   }
   return frame;
 }

@@ -16,6 +16,7 @@ export function describeView(state) {
   const fields = [['page', namePage(state)], ['path', getAddress().pathname]];
   if (state.byPhase) fields.push(['by', 'phase']);
   if (state.hidesAnswers) fields.push(['hide', '1']);
+  if (state.isReplaying) fields.push(['playing', '1']);
   if (state.endSeq && !dataset.timeline) fields.push(['ended', state.endSeq]);
   const { selected = '', selectedSeq } = state.ui;
   if (selected.startsWith('pod:')) fields.push(['pod', selected.slice('pod:'.length)], ['selected', selectedSeq]);

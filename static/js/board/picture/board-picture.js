@@ -68,6 +68,7 @@ class BoardPicture extends HTMLElement {
       state.verdicts,
       state.preview,
       state.stage?.is_earlier,
+      state.stage?.is_stale,
       state.guess,
       getShownCycle(state),
       getAskingRows(state),
@@ -98,6 +99,7 @@ class BoardPicture extends HTMLElement {
       'data-layout': picture?.layout,
       'data-moment': picture?.moment,
       'data-verdicts': Boolean(verdicts?.nodes.size),
+      'data-stale': Boolean(verdicts) && state.stage.is_stale,
       'data-running': state.cluster.wanted === 'running',
       'aria-busy': String(!picture),
     });

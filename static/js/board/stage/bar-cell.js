@@ -13,10 +13,10 @@ import { measureText } from '../../rows/text-width.js';
 
 const [ABOVE_LINES, LINE] = [42, 22]; // px, as in stage.css
 const [LEAST_PILL, PILL_MARGINS] = [56, 18]; // with the gap after it
-const ABSENT = ['nominated', 'arriving', 'deleted'];
+const ABSENT = ['nominated', 'arriving'];
 
 /** @param {import('../../rows/types.js').NodeRow} node @param {number} height of the row @param {Options} options */
-export function buildBarCell({ name, bar, is_gone: isGone, change = '', deleted }, height, options) {
+export function buildBarCell({ name, bar, is_gone: isGone }, height, options) {
   if (isGone) return buildCell({ 'aria-label': 'No pods' });
   const lines = Math.max(0, Math.floor((height - ABOVE_LINES) / LINE));
   const surplus = listSurplus(bar);
@@ -28,7 +28,7 @@ export function buildBarCell({ name, bar, is_gone: isGone, change = '', deleted 
   const caption = groupPods(listed, ({ workload }) => workload).map((pods) => namePods(pods, false)).join(', ');
   const dots = lines ? [] : surplus.map((pod) => ({ ...pod, amounts: pod.amounts.map(() => 0) }));
   const present = bar.pods.filter(({ state }) => !ABSENT.includes(state));
-  const label = `${plural(present.length, 'pod')}: ${bar.usage}${deleted ? `. ${change.replaceAll('`', '')}` : ''}`;
+  const label = `${plural(present.length, 'pod')}: ${bar.usage}`;
   const incoming = lines && options.incoming && isSizeless(options.incoming) ? undefined : options.incoming;
   return buildCell(
     { class: 'rows-bar', 'aria-label': label, 'data-select': `node:${name}` },
@@ -49,11 +49,11 @@ function listSurplus({ allocatable, pods }) {
 }
 
 /** @param {BarPod[]} pods @param {(pod: BarPod) => unknown} identify */
-const groupPods = (pods, identify) =>
+export const groupPods = (pods, identify) =>
   [...new Set(pods.map(identify))].map((key) => pods.filter((pod) => identify(pod) === key));
 
 /** @param {BarPod[]} pods of one workload */
-function namePods(pods, hasTag = true) {
+export function namePods(pods, hasTag = true) {
   const [{ key, label = key.split('/')[1], tag }] = pods;
   return pods.length > 1 ? `${label} ×${pods.length}` : [label, hasTag && tag].filter(Boolean).join(' ');
 }

@@ -9,6 +9,13 @@ import { canFollow, listMoves } from './moves.js';
 const FLIGHT_MS = 320; // it lands before the next step of the default pace
 const LEAVING_MS = 600; // longer, because nothing leads the eye there
 const LEAVING_PX = 40; // about a node's height
+const RESERVED = {
+  background: 'none',
+  boxShadow: 'none',
+  color: 'transparent',
+  outline: '1px dashed var(--accent)',
+  outlineOffset: '-1px',
+};
 const SCROLLERS = '.queue-box, .picture-scroll, .rows-scroll, .board';
 
 /** Return the first visible match, preferring earlier selectors. @param {string[]} selectors */
@@ -53,8 +60,16 @@ function findEnd(move, start) {
   return target && locate(target);
 }
 
+/** Draw a pod's place dashed until its label arrives. An animation outlasts the redrawing of a brick. @param {string} pod */
+function reservePlace(pod) {
+  for (const brick of document.querySelectorAll(`${matchNodes()} ${matchPod(pod)}`)) {
+    brick.animate([RESERVED, RESERVED], FLIGHT_MS);
+  }
+}
+
 /** @param {Move} move @param {Point} start @param {Point} end */
-function fly({ kind, label, to }, start, end) {
+function fly({ kind, pod, label, to }, start, end) {
+  if (kind === 'place') reservePlace(pod);
   const isLeaving = kind === 'leave';
   const flyer = h('div', {
     class: 'flight',

@@ -2,20 +2,22 @@
 // Says what the stage explains. An earlier cycle or reconcile has its time, which leads to that moment.
 import { h } from '../../dom.js';
 import { clock, count, splitKey } from '../../format.js';
+import { showsResult } from '../../shown-cycle.js';
 
 /** @typedef {import('../../rows/types.js').RowsView} RowsView */
 
 /** @param {any} state @param {RowsView} view */
-export function describeSubject({ reconcile, stage, cycle, flags }, { attempt, question, next_cycle: next, ...view }) {
+export function describeSubject(state, { attempt, question, next_cycle: next, ...view }) {
+  const { reconcile, stage, cycle, flags } = state;
   if (question) return 'Free room, and your guess';
+  if (showsResult(state)) return 'What has changed since the edit';
   if (stage.refusal) return stage.refusal.heading;
   if (reconcile) return reconcile.heading;
   if (stage.forecast) return flags?.is_done ? 'What the edit changed' : 'What the edit would change';
-  if (stage.result) return 'What has changed since the edit';
-  if (!attempt) return view.changed_nodes || view.changes?.length ? 'What this step changed' : 'Free room';
+  if (!attempt) return 'The nodes now';
   const pod = splitKey(attempt.pod.key)[1];
   if (next || cycle?.outcome === 'open') return `Finding a node for ${pod}`;
-  if (!cycle) return `Which nodes would take ${pod} now`;
+  if (!cycle) return `The nodes now, and ${attempt.passed ? `which would take ${pod}` : `why none takes ${pod}`}`;
   if (cycle.is_observed) return `${view.scheduler ? 'The reported' : "Podium's"} results for ${pod}`;
   if (cycle.outcome === 'bound') return `Why ${pod} went to ${attempt.winner}`;
   const nominated = view.preemption?.nominated;
@@ -24,8 +26,9 @@ export function describeSubject({ reconcile, stage, cycle, flags }, { attempt, q
 }
 
 /** @param {any} state @param {RowsView} view @param {(seq: number) => void} goTo */
-export function buildMoment({ reconcile, stage, cycle, cluster, flags }, { attempt, question }, goTo) {
-  if (question) return '';
+export function buildMoment(state, { attempt, question }, goTo) {
+  const { reconcile, stage, cycle, cluster, flags } = state;
+  if (question || showsResult(state)) return '';
   if (stage.refusal) return `budget ${stage.refusal.budget}`;
   if (stage.forecast) return flags?.is_done ? '' : 'forecast to the end of the run';
   if (!reconcile && !attempt?.number) return '';
@@ -34,5 +37,5 @@ export function buildMoment({ reconcile, stage, cycle, cluster, flags }, { attem
   const seq = reconcile?.seq ?? cycle.finished_seq ?? cycle.popped_seq;
   const time = clock(reconcile?.at_us ?? cycle.popped_us, cluster.start_us);
   const props = { class: 'rows-link', type: 'button', title: 'Go to that moment', onclick: () => goTo(seq) };
-  return h('button', props, `${name}, at ${time}`);
+  return h('button', props, `${name}, at ${time}${stage.is_stale ? ', outdated' : ''}`);
 }

@@ -24,13 +24,20 @@ export function joinStage(view, stage) {
     const marked = isOfThisStep ? listMarkedPods(result).map(rescale) : listForeseenPods(node, stage);
     marked.push(...listKeptPods(node, stage));
     const flags = isOfThisStep && result.flags.includes(CYCLE_FLAG) ? [...node.flags, CYCLE_FLAG] : node.flags;
-    return { ...result, ...node, flags, bar: { ...node.bar, pods: markPods(node.bar.pods, marked) } };
+    return {
+      ...result,
+      ...node,
+      change: undefined,
+      flags,
+      bar: { ...node.bar, pods: markPods(node.bar.pods, marked) },
+    };
   });
   return {
     ...view,
     stage,
     nodes,
     title: stage.title,
+    changes: undefined,
     groups: [],
     is_grouped: false,
     attempt: view.attempt && { ...view.attempt, pod: rescale(view.attempt.pod) },
@@ -39,10 +46,7 @@ export function joinStage(view, stage) {
 }
 
 /** @param {NodeRow} node */
-const listMarkedPods = ({ bar, deleted = [] }) => [
-  ...bar.pods.filter(({ state }) => CYCLE_STATES.includes(state)),
-  ...deleted,
-];
+const listMarkedPods = ({ bar }) => bar.pods.filter(({ state }) => CYCLE_STATES.includes(state));
 
 /** @param {NodeRow} node @param {Stage} stage */
 function listForeseenPods({ name, bar }, { forecast }) {

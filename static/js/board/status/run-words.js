@@ -17,12 +17,13 @@ function listCounts({ timeline, lanes, cluster }) {
 
 /** @param {any} state */
 function listNotes(state) {
-  const { cluster, past, timeline } = state;
+  const { cluster, past, timeline, run_list: list } = state;
   const goals = past ? [] : untilWords(cluster);
   const wait = waitOf(state);
   const incoming = cluster.incoming?.count;
   return [
     goals.length && `Running until ${goals.join(', or until ')}.`,
+    list?.sentence,
     wait && `${waitWords(wait, cluster.start_us)} Step skips the wait.`,
     incoming && `${plural(incoming, 'node is on its way', 'nodes are on their way')}.`,
     timeline?.is_progress_steady && timeline.progress,
@@ -33,7 +34,7 @@ function listNotes(state) {
 export function describeRun(state) {
   const counts = listCounts(state);
   const notes = listNotes(state);
-  if (counts.length) return [`Running: ${counts.join(', ')}.`, notes.join(' ')];
+  if (counts.length) return [`${state.change_title ?? ''} Running: ${counts.join(', ')}.`.trim(), notes.join(' ')];
   const hasGoal = !state.past && untilWords(state.cluster).length > 0;
   return [hasGoal ? notes.shift() : 'Running.', notes.join(' ')];
 }

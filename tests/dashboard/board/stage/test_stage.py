@@ -57,21 +57,86 @@ def test_added_pods_change_no_layout(admin_client):
     assert fetch(admin_client)["stage"]["layout"] == "rows"
 
 
-def test_a_run_rests_on_a_preemption_else_a_waiting_pod_else_the_last_placement(admin_client):
+def list_departures(frame):
+    return [(one["node"], one["pods"], one["cause"]) for one in frame["stage"]["now"]["departures"]]
+
+
+def test_a_run_rests_on_a_waiting_pod_else_the_nodes_after_harm_else_the_last_placement(admin_client):
     cluster = a_cluster(1, 0, 0, "demo")
-    edits = [
-        ([a_pod("a", cpu="3"), a_pod("b", cpu="0")], ("a", "bound")),  # the headline names it first
-        ([a_pod("huge", cpu="9"), a_pod("small", cpu="0")], ("huge", "unschedulable")),
-        ([a_pod("urgent", cpu="3", priority=9)], ("urgent", "unschedulable")),
-    ]
-    for pods, cycle in edits:
+
+    def play_edit(*pods):
         services.objects_apply(cluster.pk, pods)
         assert fetch(admin_client)["cycle"] is None
         play(cluster)
-        assert describe(fetch(admin_client))[:2] == cycle
+        return fetch(admin_client)
+
+    assert describe(play_edit(a_pod("a", cpu="3")))[:2] == ("a", "bound")
+    frame = play_edit(a_pod("huge", cpu="9"), a_pod("small", cpu="0"))
+    assert (frame["cycle"], frame["stage"]["waiting"]["pod"]) == (None, "default/huge")
+    assert [row["verdict"]["text"] for row in frame["preview"]["nodes"]] == ["lacks 8 cpu"]
+    services.object_delete(cluster.pk, "Pod", "default", "huge")
+    frame = play_edit(a_pod("urgent", cpu="3", priority=9))
+    assert (frame["cycle"], frame["preview"], frame["stage"]["now"]["arrived"]) == (None, None, ["default/urgent"])
+    assert list_departures(frame) == [("node-0", ["default/a"], "preempted by `default/urgent`")]
+    assert frame["stage"]["now"]["free"] == {"node-0": ["1", "15.5Gi"]}
+
+
+def test_a_cycle_is_not_shown_beside_nodes_that_have_changed(admin_client):
+    apart = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "web"}}}
+    web = build_workload("web", 2)
+    web["spec"]["template"]["spec"]["affinity"] = {
+        "podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [apart]}
+    }
+    cluster = a_cluster(4, 0, 0, "demo")
+    services.objects_apply(cluster.pk, [web])
+    play(cluster)
+    assert describe(fetch(admin_client))[1] == "bound"
+    for pod in list(cluster.pods.all()):
+        services.object_delete(cluster.pk, "Pod", "default", pod.name, grace_period_seconds=30)
+    play(cluster)
     frame = fetch(admin_client)
-    assert frame["stage"]["is_earlier"]
-    assert [pod["key"] for pod in frame["stage"]["nodes"][0]["bar"]["pods"] if pod["is_new"]] == ["default/urgent"]
+    assert (frame["cycle"], [cause for _, _, cause in list_departures(frame)]) == (None, ["deleted"] * 2)
+
+
+def test_an_eviction_keeps_its_reason(admin_client):
+    toleration = {"key": "repair", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10}
+    cluster = a_cluster(0, 0, 0, "demo", more=[a_node("a"), a_pod("bare", nodeName="a", tolerations=[toleration])])
+    services.objects_apply(cluster.pk, [a_node("a") | {"spec": {"taints": [{"key": "repair", "effect": "NoExecute"}]}}])
+    play(cluster)
+    cause = "evicted: it tolerated the taint `repair` for only 10s"
+    assert list_departures(fetch(admin_client)) == [("a", ["default/bare"], cause)]
+
+
+def test_a_daemon_set_rests_on_its_nodes_and_says_why_it_skips_some(admin_client):
+    tainted = a_node("b", disk="ssd") | {"spec": {"taints": [{"key": "gpu", "effect": "NoSchedule"}]}}
+    cluster = a_cluster(0, 0, 0, "demo", more=[a_node("a", disk="ssd"), tainted, a_node("c")])
+    agent = build_workload("agent", 1, kind="DaemonSet")
+    agent["spec"]["template"]["spec"]["nodeSelector"] = {"disk": "ssd"}
+    services.objects_apply(cluster.pk, [agent])
+    play(cluster)
+    frame = fetch(admin_client)
+    assert frame["cycle"] is None
+    assert frame["stage"]["now"]["absences"] == {
+        "b": "`agent` skips this node. It does not tolerate `gpu:NoSchedule`.",
+        "c": "`agent` skips this node. `c` does not match `disk=ssd`.",
+    }
+
+
+def test_a_finished_drain_says_which_pods_a_budget_held_back(admin_client):
+    budget = an_object("policy/v1", "PodDisruptionBudget", minAvailable=2, selector={})
+    cluster = a_cluster(1, 0, 0, "demo", more=[a_deployment(3), budget])
+    play(cluster)
+    services.objects_apply(cluster.pk, [a_node("spare")])
+    services.nodes_drain(cluster.pk, ["node-0"], ignore_budgets=False)
+    play(cluster)
+    causes = [(len(pods), cause) for _, pods, cause in list_departures(fetch(admin_client))]
+    assert causes == [(1, "evicted: `node-0` is drained"), (2, "evicted later: a budget refused at first")]
+
+
+def test_a_waiting_pod_has_no_verdicts_while_answers_are_hidden(admin_client):
+    play(a_cluster(1, 1, 0, "demo", more=[a_pod("huge", cpu="9", priority=1)]))
+    assert fetch(admin_client)["stage"]["waiting"]["pod"] == "default/huge"
+    assert fetch(admin_client, hide=1)["preview"] is None
 
 
 def test_the_last_step_of_a_user_shows_its_own_cycle(admin_client):
@@ -173,23 +238,21 @@ def test_a_blocked_drain_says_why_the_budget_keeps_its_pod(admin_client, needed,
     assert [(pod["node"], pod["refusal"]) for pod in refusal["pods"]] == [("node-1", reason), ("node-0", "")]
 
 
-def test_a_run_rests_on_the_first_of_several_preemptions(admin_client):
-    cluster = a_cluster(2, 0, 2, "demo")
-    services.objects_apply(cluster.pk, [a_pod("first", cpu="4", priority=9), a_pod("second", cpu="4", priority=8)])
-    play(cluster)
-    frame = fetch(admin_client)
-    placed = {pod["key"] for row in frame["stage"]["nodes"] for pod in row["bar"]["pods"]}
-    assert placed == {"default/first", "default/second"}
-    assert describe(frame) == ("first", "unschedulable", True)
-
-
-@pytest.mark.parametrize(("pace", "is_kept"), [(1, False), (4, False), (16, True), (0, True)])
-def test_only_a_run_too_fast_to_read_keeps_its_cycle_after_a_step_of_the_clock(admin_client, pace, is_kept):
-    cluster = a_cluster(1, 2, 0, "demo")
+@pytest.mark.parametrize("is_replay", [False, True])
+def test_a_run_keeps_its_latest_cycle_and_says_when_that_is_outdated(admin_client, is_replay):
+    brief = a_pod("brief", nodeName="node-0")
+    brief["metadata"]["annotations"] = {"podium.dev/duration": "5s"}
+    cluster = a_cluster(1, 1, 0, "demo", more=[brief])
     services.cycle_step(cluster.pk)
-    services.clock_advance(cluster.pk, cluster.start_us + 1_000_000)
-    services.run_start(cluster.pk, steps_per_second=pace)
-    assert describe(fetch(admin_client)) == (("web-0", "bound", True) if is_kept else None)
+    shown = []
+    for seconds in (1, 6):
+        seq = services.clock_advance(cluster.pk, cluster.start_us + seconds * 1_000_000).last_seq
+        services.run_pause(cluster.pk) if is_replay else services.run_start(cluster.pk, steps_per_second=1)
+        frame = fetch(admin_client, **{"at": seq, "playing": 1} if is_replay else {})
+        shown.append((describe(frame), frame["stage"]["is_stale"]))
+        services.run_pause(cluster.pk)
+    assert shown == [(("web-0", "bound", True), False), (("web-0", "bound", True), True)]
+    assert fetch(admin_client)["cycle"] is None
 
 
 def test_a_forecast_lists_a_workload_whose_pods_are_refused_before_one_whose_pods_wait(admin_client):

@@ -193,8 +193,7 @@ def test_the_stage_explains_the_workload_of_the_headline(admin_client):
     finish_run(cluster)
     frame = fetch_late_frame(admin_client, "demo")
     assert read_sentence(frame["status"]).startswith("Added default/late, then made 2 more edits. default/web-")
-    assert frame["cycle"]["pod"].startswith("default/web-")
-    assert frame["stage"]["is_earlier"]
+    assert (frame["cycle"], frame["stage"]["last_cycle"][0]) == (None, 6)  # the last one placed a pod of `late`
 
 
 def test_a_drain_is_named_as_finished_once_its_nodes_are_empty(admin_client):

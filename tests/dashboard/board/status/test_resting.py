@@ -102,11 +102,11 @@ def test_only_the_cycle_of_a_bare_pod_ends_a_run_in_the_sentence(admin_client, h
     assert "default/web goes to" in (note if has_controller else sentence)
 
 
-def test_a_run_ends_on_the_preemption_of_the_pod_that_its_line_names(admin_client):
+def test_a_run_ends_on_the_victim_of_the_pod_that_its_line_names(admin_client):
     finish_run(services.cluster_create("test", [ZONED[0], BUSY[0], a_pod("urgent", cpu="2", priority=9)]))
     assert "default/urgent" in " ".join(read_line(admin_client))
-    cycle = fetch_frame(admin_client, "test")["cycle"]
-    assert (cycle["number"], cycle["pod"], cycle["outcome"]) == (1, "default/urgent", "unschedulable")
+    [departure] = fetch_frame(admin_client, "test")["stage"]["now"]["departures"]
+    assert departure["cause"] == "preempted by `default/urgent`"
 
 
 def test_undoing_the_only_edit_brings_the_figures_back(admin_client):

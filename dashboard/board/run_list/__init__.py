@@ -1,0 +1,1 @@
+"""The list of what happened in a run, in the bar below the board and Queue."""

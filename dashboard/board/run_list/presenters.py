@@ -1,0 +1,138 @@
+"""Selects the entries of the run's list around the shown event, and adds the edits' titles and a client's refusals."""
+
+from bisect import bisect_right
+from collections.abc import Mapping, Sequence
+
+from dashboard.board.run_list.schemas import ListEntry, RunListView
+from dashboard.board.run_list.wording import EntryWords, describe_tally
+from dashboard.common.formatting import format_clock
+from scheduler import store
+from scheduler.analysis.lives.facts import Fact, Kind
+from scheduler.analysis.lives.run_list import Entry, RunList
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.formatting import age, count
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.history import RecordedRun, find_run
+from scheduler.selectors.lives import reading_run_list
+from scheduler.selectors.refusals import name_refusing_budgets, read_run_refusals
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_summaries import summarize_command
+from scheduler.store.clusters import load_edit_rows
+
+_AROUND = 16  # entries on either side of the current one; a wide screen has room for about twenty
+_NOTABLE_PAUSE_US = 25 * SECOND_US  # a backoff is shorter, and the usual grace period longer
+
+
+def load_run_list(cluster: Cluster, seq: int, *, hides_later: bool = False, loaded: Sequence[Edit] = ()) -> RunListView:
+    """Return the list of the run that has event `seq`. Pass the edits that are `loaded` already."""
+    run = find_run(cluster, seq)
+    with reading_run_list(cluster, run, hides_later=hides_later) as run_list:
+        view, commands = _select_entries(cluster, run, run_list)
+    return _add_titles(cluster, view, commands, loaded)  # it may read states, which the lock above forbids
+
+
+def present_run_list(cluster: Cluster, run: RecordedRun, run_list: RunList) -> RunListView:
+    """Do `load_run_list` for a list that the caller has folded itself."""
+    return _add_titles(cluster, *_select_entries(cluster, run, run_list), ())
+
+
+def _select_entries(cluster: Cluster, run: RecordedRun, run_list: RunList) -> tuple[RunListView, dict[str, list[int]]]:
+    """Return the view without the edits' titles, and the parts of each edit by its entry's id."""
+    entries, lives, seq = run_list.entries, run_list.lives, run.seq
+    first, current = run_list.find_current(seq)
+    start = max(min(current, len(entries) - _AROUND) - _AROUND, 0)
+    shown = entries[start : start + 2 * _AROUND]
+    listed = [_present_entry(entry, seq, lives.start_us) for entry in shown]
+    is_cut = lives.first_seq > get_snapshot_seq(cluster) or store.pruned_seq(cluster.pk)
+    view: RunListView = {
+        "entries": listed,
+        "earlier": start,
+        "later": len(entries) - start - len(shown),
+        "current": "",
+        "chapter_seq": 0,
+        "sentence": "",
+        "since": _format_time(lives.clock.get(lives.first_seq), lives.start_us) if is_cut else "",
+    }
+    latest_seq = 0
+    if current >= 0:
+        tally = entries[current].tallies[bisect_right(entries[current].seqs, seq) - 1]
+        latest_seq, is_heading = tally.recent[-1].seq, tally.recent[-1].kind in (Kind.EDIT, Kind.PERIOD)
+        view["current"], view["chapter_seq"] = listed[current - start]["id"], entries[first].seqs[0]
+        view["sentence"] = "" if is_heading else describe_tally(tally).sentence
+    commands = {
+        one["id"]: run_list.find_parts(one["seq"])
+        for entry, one in zip(shown, listed, strict=True)
+        if entry.tallies[0].recent[0].kind is Kind.EDIT
+    }
+    _add_refusal(cluster, run.cut_at(lives.seq), view, seq, latest_seq, lives.first_seq)
+    return view, commands
+
+
+def _present_entry(entry: Entry, seq: int, start_us: int) -> ListEntry:
+    seqs, tally, first = entry.seqs, entry.tallies[-1], entry.tallies[0].recent[0]
+    words = _describe_heading(first, start_us) if first.kind in (Kind.EDIT, Kind.PERIOD) else describe_tally(tally)
+    return {
+        "id": f"{first.kind} {first.seq}",
+        "tone": words.tone,
+        "text": words.text,
+        "detail": words.detail,
+        "title": words.sentence,
+        "count": tally.facts,
+        "seq": first.seq,
+        "next_seq": seqs[bisect_right(seqs, seq)] if first.seq <= seq < seqs[-1] else 0,
+        "is_later": first.seq > seq,
+        "pause": age(entry.pause_us + SECOND_US // 2) if entry.pause_us >= _NOTABLE_PAUSE_US else "",
+    }
+
+
+def _describe_heading(heading: Fact, start_us: int) -> EntryWords:
+    text = _format_time(heading.at_us, start_us) if heading.kind is Kind.PERIOD else ""
+    return EntryWords("edit", text, "", text)
+
+
+def _format_time(at_us: int, start_us: int) -> str:
+    return format_clock(at_us, start_us).partition(".")[0]
+
+
+def _add_refusal(
+    cluster: Cluster, run: RecordedRun, view: RunListView, seq: int, latest_seq: int, first_seq: int
+) -> None:
+    """Add the evictions that were refused to a client. `latest_seq` is the event of the latest fact up to `seq`."""
+    refused = read_run_refusals(cluster, run.ranges)
+    if refused is None or refused.first_seq < first_seq:
+        return
+    entries, began_seq = view["entries"], refused.first_seq
+    place = bisect_right(entries, began_seq, key=lambda entry: entry["seq"])
+    if (place == 0 and view["earlier"]) or (place == len(entries) and view["later"]):
+        view["later" if place else "earlier"] += 1
+        return
+    evictions, budgets = count(len(refused.pods), "eviction"), name_refusing_budgets(refused)
+    entry: ListEntry = {
+        "id": f"refused {began_seq}",
+        "tone": "trouble",
+        "text": f"`{evictions}` refused",
+        "detail": f"by {budgets}",
+        "title": f"{evictions} {'were' if refused.pods[1:] else 'was'} refused by {budgets}.",
+        "count": len(refused.pods),
+        "seq": began_seq,
+        "next_seq": 0,
+        "is_later": began_seq > seq,
+        "pause": "",
+    }
+    entries.insert(place, entry)
+    if latest_seq <= began_seq <= seq:
+        view["current"], view["sentence"] = entry["id"], entry["title"]
+
+
+def _add_titles(
+    cluster: Cluster, view: RunListView, commands: Mapping[str, list[int]], loaded: Sequence[Edit]
+) -> RunListView:
+    rows = {row.first_seq: row for row in loaded} if commands else {}
+    if missing := [first for parts in commands.values() for first in parts if first not in rows]:
+        rows |= {row.first_seq: row for row in load_edit_rows(cluster.pk, missing)}
+    for entry in view["entries"]:
+        if parts := [rows[first] for first in commands.get(entry["id"], ()) if first in rows]:
+            entry["text"] = summarize_command(cluster, parts).replace("**", "")
+            entry["title"] = f"{entry['text']}."
+    return view

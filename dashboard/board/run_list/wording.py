@@ -1,0 +1,236 @@
+"""Formats an entry of the run's list. It names one thing, and counts several."""
+
+from collections.abc import Callable
+from functools import lru_cache, partial
+from typing import NamedTuple
+
+from dashboard.board.run_list.schemas import Tone
+from scheduler.analysis.lives.facts import Kind
+from scheduler.analysis.lives.records import Life
+from scheduler.analysis.lives.run_list import Tally
+from scheduler.engine.explain.pending.text import count_reasons
+from scheduler.engine.formatting import age, count, join_words, list_some
+from scheduler.reports.short_names import shorten_names
+from scheduler.selectors.rejections import read_rejection
+from scheduler.services.changed_fields import make_plain
+
+_MAX_NAMED_SHARES = 27  # letters; a longer split has only its numbers
+_MAX_SHARES = 6
+_PAST_ACTIONS = {"patch": "changed", "update": "changed", "delete": "deleted", "skip": "skipped"}
+
+
+class EntryWords(NamedTuple):
+    tone: Tone
+    text: str
+    detail: str
+    sentence: str
+
+
+@lru_cache(maxsize=256)  # the entries of a few pages; a step changes one or two
+def describe_tally(tally: Tally) -> EntryWords:
+    return _DESCRIBERS[tally.recent[-1].kind](tally)
+
+
+def _name_last(tally: Tally) -> str:
+    subject = tally.recent[-1].subject
+    return make_plain((subject.key if isinstance(subject, Life) else subject).rpartition("/")[2])
+
+
+def _name_subjects(tally: Tally, noun: str) -> str:
+    return _name_last(tally) if tally.subjects == 1 else count(tally.subjects, noun)
+
+
+def _name_nodes(tally: Tally) -> str:
+    node = make_plain(tally.recent[-1].node)
+    return shorten_names([node])[node] if tally.nodes == 1 else count(tally.nodes, "node")
+
+
+def _quote_nodes(tally: Tally) -> str:
+    return f"`{_name_nodes(tally)}`" if tally.nodes == 1 else _name_nodes(tally)
+
+
+def _name_pods(tally: Tally) -> tuple[str, str]:
+    """Return the pods' name in an entry, and in a sentence."""
+    if tally.owners > 1 or (tally.subjects > 1 and tally.recent[-1].owner[0] == "Pod"):
+        return f"`{count(tally.subjects, 'pod')}`", count(tally.subjects, "pod")
+    owner = make_plain(tally.recent[-1].owner[2])
+    if tally.subjects == 1:
+        return f"`{owner}`", f"`{_name_last(tally)}`"
+    return f"`{owner} ×{tally.subjects:,}`", f"{tally.subjects:,} pods of `{owner}`"
+
+
+def _inflect(tally: Tally, singular: str, plural: str) -> str:
+    return singular if tally.subjects == 1 else plural
+
+
+def _count_repeats(tally: Tally, noun: str, plural: str) -> str:
+    return count(tally.facts, noun, plural) if tally.facts > tally.subjects else ""
+
+
+def _describe_placement(tally: Tally) -> EntryWords:
+    (pods, subject), kind = _name_pods(tally), tally.recent[-1].kind
+    has_waited = kind is Kind.PLACED_LATER
+    remark = ", DaemonSet" if kind is Kind.PLACED_DAEMON else " that waited" if has_waited and tally.owners > 1 else ""
+    sentence = f"{subject} went to {_quote_nodes(tally)}{', after waiting' if has_waited else ''}."
+    return EntryWords("placed", f"{pods}{remark}", f"→ {_name_nodes(tally)}", sentence)
+
+
+def _describe_rejection(tally: Tally) -> EntryWords:
+    """The reasons are those of the last attempt, so they are given only for the pods of one workload."""
+    (pods, subject), tries = _name_pods(tally), _count_repeats(tally, "try", "tries")
+    refusals = read_rejection({"refusals": tally.recent[-1].detail}).refusals if tally.owners == 1 else []
+    reasons = [make_plain(reason) for reason in count_reasons(refusals)]
+    sentence = f"{subject} found no node{tries and f' in {tries}'}"
+    if reasons:
+        sentence += f"{'. Last time' if tally.facts > 1 else ''}: {list_some(reasons)}"
+    detail = ", ".join(filter(None, [tries, *reasons[:1]]))
+    return EntryWords("trouble", f"{pods} {_inflect(tally, 'fits', 'fit')} no node", detail, f"{sentence}.")
+
+
+def _describe_preemption(tally: Tally) -> EntryWords:
+    (pods, subject), last = _name_pods(tally), tally.recent[-1].detail
+    victims = named = count(tally.victims, "pod")
+    if tally.facts == len(tally.recent):
+        owners = {victim.owner for fact in tally.recent for victim in fact.detail}
+        owner = make_plain(last[0].owner[2])
+        if tally.victims == 1:
+            victims, named = owner, f"`{make_plain(last[0].key.partition('/')[2])}`"
+        elif len(owners) == 1:
+            victims, named = f"{owner} ×{tally.victims:,}", f"{named} of `{owner}`"
+    text, sentence = f"{pods} {_inflect(tally, 'preempts', 'preempt')}", f"{subject} preempted {named}"
+    return EntryWords("trouble", text, f"{victims} on {_name_nodes(tally)}", f"{sentence} on {_quote_nodes(tally)}.")
+
+
+def _describe_waking(tally: Tally) -> EntryWords:
+    (pods, subject), times = _name_pods(tally), _count_repeats(tally, "time", "times")
+    backoffs = [age(fact.detail) for fact in tally.recent if fact.detail]
+    sentence = f"{subject} {_inflect(tally, 'was', 'were')} woken{times and f' {times}'}"
+    if tally.subjects == 1 and len(backoffs) == tally.facts:
+        sentence += f", with {'backoffs' if backoffs[1:] else 'a backoff'} of {join_words(backoffs)}"
+        times = f"backoff {', '.join(backoffs)}"
+    return EntryWords("woken", f"{pods} woken" if times else pods, times or "woken", f"{sentence}.")
+
+
+def _describe_pods(tone: Tone, state: str, verbs: tuple[str, str], tally: Tally, *, place: str = "") -> EntryWords:
+    """`place` is the preposition before the pods' nodes."""
+    pods, subject = _name_pods(tally)
+    sentence = f"{subject} {_inflect(tally, *verbs)}{f' {place} {_quote_nodes(tally)}' if place else ''}."
+    if place:
+        return EntryWords(tone, f"{pods} {state}", f"{place} {_name_nodes(tally)}", sentence)
+    tries = _count_repeats(tally, "time", "times")
+    return EntryWords(tone, pods, f"{state}, {tries}" if tries else state, sentence)
+
+
+def _describe_objects(tone: Tone, noun: str, state: str, tally: Tally) -> EntryWords:
+    subjects = _name_subjects(tally, noun)
+    subject = f"`{subjects}`" if tally.subjects == 1 else subjects
+    return EntryWords(tone, f"`{subjects}`", state, f"{subject} {_inflect(tally, 'was', 'were')} {state}.")
+
+
+def _describe_step(tally: Tally) -> EntryWords:
+    last = tally.recent[-1]
+    if tally.variants > 1 or not last.owner[0]:
+        steps = count(tally.facts, "step")
+        return EntryWords("scenario", f"`{steps}`", "of the scenario", f"The scenario played {steps}.")
+    action = make_plain(_PAST_ACTIONS.get(last.variant, f"{last.variant}ed"))
+    noun = last.owner[0].lower() if tally.owners == 1 and last.owner[0] in ("Pod", "Node") else "object"
+    subjects = _name_subjects(tally, noun)
+    subject = f"`{subjects}`" if tally.subjects == 1 else subjects
+    if last.detail:
+        return EntryWords("trouble", f"`{subjects}`", "step skipped", f"The scenario skipped a step for {subject}.")
+    return EntryWords("scenario", f"`{subjects}`", action, f"The scenario {action} {subject}.")
+
+
+def _describe_split(tally: Tally) -> EntryWords:
+    if tally.owners > 1:
+        owners = count(tally.owners, "UnitedDeployment")
+        return EntryWords("plain", f"`{owners}`", "split replicas", f"{owners} split their replicas.")
+    name, shares = _name_last(tally), tally.recent[-1].detail
+    named = [f"{make_plain(subset)} {replicas:,}" for subset, replicas in shares]
+    brief = ", ".join(named)
+    if len(brief) > _MAX_NAMED_SHARES:
+        brief = " + ".join(f"{replicas:,}" for _, replicas in shares)
+    brief = count(len(shares), "subset") if shares[_MAX_SHARES:] or not shares else brief
+    sentence = f"`{name}` split its replicas: {list_some(named, _MAX_SHARES) or 'no subset is left'}."
+    return EntryWords("plain", f"`{name}` splits", brief, sentence)
+
+
+def _describe_update(tally: Tally) -> EntryWords:
+    owner = make_plain(tally.recent[-1].owner[2]) if tally.owners == 1 else count(tally.owners, "UnitedDeployment")
+    subsets = f"subset {_name_last(tally)}" if tally.subjects == 1 else count(tally.subjects, "subset")
+    text = f"`{owner}` {'updates' if tally.owners == 1 else 'update'}"
+    return EntryWords("plain", text, subsets, f"`{owner}` updated {subsets}.")
+
+
+def _describe_claims(tally: Tally) -> EntryWords:
+    claims = _name_subjects(tally, "claim")
+    if tally.subjects > 1:
+        return EntryWords("plain", f"`{claims}`", "bound", f"{claims} were bound.")
+    volume = make_plain(tally.recent[-1].detail)
+    target = f"`{volume}`" if volume else "a new volume"
+    sentence = f"The claim `{claims}` was bound to {target}."
+    return EntryWords("plain", f"`{claims}` bound", f"to {volume or target}", sentence)
+
+
+def _describe_block(tally: Tally) -> EntryWords:
+    sentence = f"Budgets blocked the drain of {_quote_nodes(tally)}."
+    return EntryWords("trouble", "`Drain` blocked", f"on {_name_nodes(tally)}", sentence)
+
+
+def _describe_warning(tally: Tally) -> EntryWords:
+    subjects, reason = _name_subjects(tally, "object"), make_plain(tally.recent[-1].variant)
+    subject = f"`{subjects}`" if tally.subjects == 1 else subjects
+    if tally.variants > 1:
+        warnings = count(tally.facts, "warning")
+        return EntryWords("trouble", f"`{subjects}`", warnings, f"{subject} got {warnings}.")
+    return EntryWords("trouble", f"`{subjects}`", reason, f"{subject} got the warning {reason}.")
+
+
+def _describe_deadline(tally: Tally) -> EntryWords:
+    subjects = _name_subjects(tally, "rollout")
+    sentence = f"`{subjects}` exceeded {_inflect(tally, 'its progress deadline', 'their progress deadlines')}."
+    return EntryWords("trouble", f"`{subjects}`", "past the progress deadline", sentence)
+
+
+def _describe_gap(tally: Tally) -> EntryWords:
+    extent = f"for {age(tally.recent[-1].detail)}" if tally.facts == 1 else count(tally.facts, "time")
+    return EntryWords("trouble", "`Not observed`", extent, f"The cluster was not observed {extent}.")
+
+
+def _describe_carried_edit(tally: Tally) -> EntryWords:
+    edit = tally.recent[-1]
+    title, action = make_plain(str(edit.subject)), "Skipped" if edit.detail else "Repeated"
+    return EntryWords("edit", title, action.lower(), f"{action}: {title}.")
+
+
+_DESCRIBERS: dict[Kind, Callable[[Tally], EntryWords]] = {
+    Kind.CARRIED_EDIT: _describe_carried_edit,
+    Kind.SCENARIO: _describe_step,
+    Kind.PLACED: _describe_placement,
+    Kind.PLACED_LATER: _describe_placement,
+    Kind.PLACED_DAEMON: _describe_placement,
+    Kind.UNSCHEDULABLE: _describe_rejection,
+    Kind.UNSCHEDULED: partial(_describe_pods, "trouble", "not scheduled", ("was not scheduled", "were not scheduled")),
+    Kind.UNSUPPORTED: partial(_describe_pods, "plain", "not simulated", ("was not simulated", "were not simulated")),
+    Kind.PREEMPTS: _describe_preemption,
+    Kind.WOKEN: _describe_waking,
+    Kind.GATED: partial(_describe_pods, "plain", "gated", ("was gated", "were gated")),
+    Kind.UNGATED: partial(_describe_pods, "woken", "ungated", ("was ungated", "were ungated")),
+    Kind.UNSTARTED: partial(
+        _describe_pods, "trouble", "in ImagePullBackOff", ("went into ImagePullBackOff",) * 2, place="on"
+    ),
+    Kind.EVICTED: partial(_describe_pods, "trouble", "evicted", ("was evicted", "were evicted"), place="from"),
+    Kind.DELETED: partial(_describe_pods, "plain", "deleted", ("was deleted", "were deleted"), place="from"),
+    Kind.COMPLETED: partial(_describe_pods, "plain", "completed", ("completed", "completed"), place="on"),
+    Kind.FAILED: partial(_describe_pods, "trouble", "failed", ("failed", "failed"), place="on"),
+    Kind.SPLIT: _describe_split,
+    Kind.UPDATED: _describe_update,
+    Kind.NODE_REQUESTED: partial(_describe_objects, "plain", "new node", "requested"),
+    Kind.NODE_ADDED: partial(_describe_objects, "plain", "node", "added"),
+    Kind.NODE_DELETED: partial(_describe_objects, "plain", "node", "deleted"),
+    Kind.CLAIM_BOUND: _describe_claims,
+    Kind.DRAIN_BLOCKED: _describe_block,
+    Kind.DEADLINE: _describe_deadline,
+    Kind.WARNING: _describe_warning,
+    Kind.GAP: _describe_gap,
+}

@@ -1,0 +1,75 @@
+"""What a small cluster's rows say beside its nodes when no decision is shown: who came, who left, and the free room."""
+
+from collections import defaultdict
+
+from dashboard.board.stage.schemas import NodesNow, PodDepartures
+from dashboard.cycles.rows.bars import Resources, list_free
+from dashboard.cycles.rows.schemas import NodeRow
+from scheduler import store
+from scheduler.analysis.lives.facts import PodExit, is_daemon_set
+from scheduler.analysis.lives.fold import Lives
+from scheduler.diagnosis.daemon_sets import explain_exclusion
+from scheduler.engine.objects import ObjectKey, Workload
+from scheduler.engine.queue.entry import PLACES
+from scheduler.engine.state.objects import list_nodes
+from scheduler.models import Cluster
+from scheduler.selectors.history import find_run
+from scheduler.selectors.lives import reading_run_list
+from scheduler.selectors.refusals import name_refusing_budgets, read_run_refusals
+from scheduler.services.refused_evictions import RefusedEvictions
+
+_MAX_DEPARTURES = 120  # twice the pods of a cluster that gets rows
+
+
+def load_nodes_now(cluster: Cluster, seq: int, after: int, rows: list[NodeRow], resources: Resources) -> NodesNow:
+    """Return what has happened on the rows' nodes between two events."""
+    run = find_run(cluster, seq)
+    refused = read_run_refusals(cluster, run.ranges)
+    departures = defaultdict[tuple[str, str, str, str], list[str]](list)
+    with reading_run_list(cluster, run) as run_list:
+        exits, earlier = run_list.facts.list_exits(after, run.seq, _MAX_DEPARTURES)
+        for left in exits:
+            key = left.stretch.node, "/".join(left.life.owner), left.stretch.ending, _explain_exit(left, refused)
+            departures[key].append(left.life.key)
+        pods = ((row["name"], pod["key"]) for row in rows for pod in row["bar"]["pods"])
+        arrived = [key for node, key in pods if _has_arrived(run_list.lives, key, node, after, run.seq)]
+    return {
+        "arrived": arrived,
+        "departures": [
+            PodDepartures(node=node, workload=owner, ending=ending, cause=cause, pods=keys)
+            for (node, owner, ending, cause), keys in departures.items()
+        ],
+        "earlier_departures": earlier,
+        "free": {row["name"]: list_free(row["bar"], resources) for row in rows},
+    }
+
+
+def explain_absences(cluster: Cluster, seq: int, subject: ObjectKey | None) -> dict[str, str]:
+    """If the headline is about a DaemonSet, return why it leaves out each node that it does."""
+    if subject is None or not is_daemon_set(subject):
+        return {}
+    with store.reading(cluster.pk, seq) as state:
+        workload = state.cluster.get(*subject)
+        if not isinstance(workload, Workload) or not (template := workload.spec.template):
+            return {}
+        reasons = {node.name: explain_exclusion(template, node) for node in list_nodes(state)}
+    return {name: f"`{subject[2]}` skips this node. {reason}" for name, reason in reasons.items() if reason}
+
+
+def _has_arrived(lives: Lives, key: str, node: str, after: int, seq: int) -> bool:
+    life = next((life for life in reversed(lives.by_pod.get(key, ())) if life.stretches[0].seq <= seq), None)
+    if life is None or life.is_resting:
+        return False
+    before = life.find_stretch(max(after, lives.first_seq))
+    return before is None or before.node != node or before.place in PLACES
+
+
+def _explain_exit(left: PodExit, refused: RefusedEvictions | None) -> str:
+    if left.stretch.ending != "evicted":
+        return left.stretch.cause
+    began_seq = left.life.stretches[0].seq
+    if refused and any(key == left.life.key and began_seq <= seq < left.seq for key, _, seq in refused.pods):
+        return (
+            f"evicted later: {'a budget' if refused.budgets[1:] else name_refusing_budgets(refused)} refused at first"
+        )
+    return "evicted later: a budget refused at first" if left.was_refused else f"evicted: {left.stretch.cause}"

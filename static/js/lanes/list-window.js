@@ -1,0 +1,28 @@
+// @ts-check
+// Chooses the entries of the run's list that fit in its bar. Pure.
+
+/**
+ * Return the first and the last entry to show. They reach from `anchor` in one direction, and then fill up in the other.
+ * @param {number[]} widths @param {number} room @param {number} anchor @param {1 | -1} direction
+ * @returns {[number, number]}
+ */
+export function fitWindow(widths, room, anchor, direction) {
+  const ends = { [-1]: anchor, 1: anchor };
+  let left = room - (widths[anchor] ?? 0);
+  for (const way of [direction, -direction]) {
+    while (widths[ends[way] + way] <= left) {
+      ends[way] += way;
+      left -= widths[ends[way]];
+    }
+  }
+  return [ends[-1], ends[1]];
+}
+
+/**
+ * Return a window with the `wanted` entry. It keeps its `first` entry if it can, so that a step moves only the mark.
+ * @param {number[]} widths @param {number} room @param {number} wanted @param {number} first or -1
+ */
+export function revealEntry(widths, room, wanted, first) {
+  const kept = fitWindow(widths, room, Math.max(0, Math.min(first, wanted)), 1);
+  return wanted <= kept[1] ? kept : fitWindow(widths, room, wanted, -1);
+}

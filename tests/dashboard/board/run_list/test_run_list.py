@@ -1,0 +1,132 @@
+"""The list of what happened in a run."""
+
+from itertools import count
+
+import pytest
+
+from dashboard.board.frames.changes import diff_frames
+from scheduler import services
+from scheduler.models import Cluster
+from scheduler.services.imports import DEMOS
+from scheduler.services.retention import prune_history
+from tests.dashboard.board.dock.builders import an_object, settle
+from tests.dashboard.board.frames.fetching import fetch_frame
+from tests.dashboard.board.picture.drawing import build_workload
+from tests.scheduler.builders import a_claim, a_cluster, a_deployment, a_node, a_pod, a_storage_class, a_volume
+from tests.scheduler.mirror.feed import Feed, failing
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+
+
+def fetch_list(client, name="demo", **query):
+    return fetch_frame(client, name, page="lanes", **query)["run_list"]
+
+
+def read_entries(client, name="demo", **query):
+    entries = fetch_list(client, name, **query)["entries"]
+    return [f"{entry['text']} {entry['detail']}".replace("`", "").strip() for entry in entries]
+
+
+def test_the_tour_is_thirteen_entries(admin_client):
+    settle(DEMOS["tour"]())
+    assert read_entries(admin_client, "tour") == [
+        "checkout → node-a1",
+        "mailer → node-a2",
+        "report fits no node 4 tries, Insufficient cpu",
+        "4 pods deleted",
+        "report woken backoff 1s, 2s, 4s, 8s",
+        "report → node-b3",
+        "payments added",
+        "payments preempts preview on node-c2",
+        "payments woken",
+        "payments → node-c2",
+        "web added",
+        "web splits 2 + 2 + 2",
+        "web ×6 → 5 nodes",
+    ]
+
+
+def test_the_past_marks_the_latest_fact_and_words_only_what_has_happened(admin_client):
+    cluster = a_cluster(2, 0, 0, "demo", more=[a_deployment(3)])
+    settle(cluster)
+    services.nodes_cordon(cluster.pk, ["node-0"])
+    placed, edit = fetch_list(admin_client)["entries"]
+    first = fetch_list(admin_client, at=placed["seq"])
+    second = fetch_list(admin_client, at=first["entries"][0]["next_seq"])
+    assert (second["current"], second["sentence"]) == (placed["id"], "2 pods of `web` went to 2 nodes.")
+    assert [(entry["text"], entry["is_later"]) for entry in second["entries"]] == [
+        ("`web ×3`", False),
+        (edit["text"], True),
+    ]
+    assert read_entries(admin_client, at=first["entries"][0]["next_seq"], hide=1) == ["web ×2 → 2 nodes"]
+
+
+def test_an_edit_begins_a_chapter_and_undo_takes_it_away(admin_client):
+    cluster = a_cluster(1, 0, 0, "demo")
+    for replicas in (1, 3):
+        before_seq = services.objects_apply(cluster.pk, [a_deployment(replicas)]).first_seq - 1
+        settle(cluster)
+    services.object_create(cluster.pk, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "inert"}})
+    first = ["Added default/web", "web → node-0"]
+    assert read_entries(admin_client) == [*first, "Scaled default/web from 1 to 3", "web ×2 → node-0"]
+    services.cluster_reset(cluster.pk, before_seq)
+    assert read_entries(admin_client) == first
+
+
+def test_an_edit_has_no_second_entry_for_its_own_writes(admin_client):
+    cluster = a_cluster(1, 0, 1, "demo")
+    services.object_create(cluster.pk, a_node("b"))
+    services.object_delete(cluster.pk, "Pod", "default", "run-0")
+    assert [entry["tone"] for entry in fetch_list(admin_client)["entries"]] == ["edit", "edit"]
+
+
+@pytest.mark.parametrize(("workloads", "entries"), [(14, 14), (15, 1)])
+def test_a_long_chapter_stops_telling_workloads_apart(admin_client, workloads, entries):
+    settle(a_cluster(2, workloads, 0, "demo"))
+    listed = fetch_list(admin_client)["entries"]
+    assert (len(listed), sum(entry["count"] for entry in listed)) == (entries, workloads)
+
+
+def test_a_frame_has_the_entries_around_its_event_and_a_push_only_those_that_changed(admin_client):
+    cluster = a_cluster(1, 0, 0, "demo")
+    seqs = [services.object_create(cluster.pk, a_pod(f"p{number}", cpu="0")).last_seq for number in range(40)]
+    before = fetch_frame(admin_client, "demo")
+    assert (before["run_list"]["earlier"], before["run_list"]["later"]) == (8, 0)
+    past = fetch_list(admin_client, at=seqs[1])
+    assert (past["earlier"], past["later"], past["entries"][1]["id"]) == (0, 8, past["current"])
+    services.cycle_step(cluster.pk)
+    *kept, added = diff_frames(before, fetch_frame(admin_client, "demo"))["parts"]["run_list"]["entries"]
+    assert (kept, added["text"]) == (list(range(1, 32)), "`p0`")
+
+
+def test_gates_claims_and_a_blocked_drain_have_entries(admin_client):
+    volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+    storage = [a_storage_class("disk"), a_volume("disk-1", "disk"), a_claim("data", "disk")]
+    budget = an_object("policy/v1", "PodDisruptionBudget", minAvailable=1, selector={"matchLabels": {"app": "web"}})
+    cluster = a_cluster(1, 0, 0, "demo", more=[*storage, budget, build_workload("web", 1)])
+    settle(cluster)
+    services.object_create(cluster.pk, a_pod("db", volumes=volumes, schedulingGates=[{"name": "x"}]))
+    services.objects_apply(cluster.pk, [a_pod("db", volumes=volumes)])
+    settle(cluster)
+    services.nodes_drain(cluster.pk, ["node-0"], ignore_budgets=False)
+    entries = read_entries(admin_client)
+    assert entries[2:7] == ["db gated", entries[3], "db ungated", "data bound to disk-1", "db → node-0"]
+    assert entries[8:] == ["db evicted from node-0", "Drain blocked on node-0"]
+
+
+def test_a_mirror_has_a_chapter_for_each_five_minutes_and_says_where_its_pruned_log_begins(admin_client):
+    feed = Feed()
+    feed.schedule("first", "big")
+    first_us = feed.at * 1_000_000
+    feed.times = count(feed.at + 400)
+    feed.put(failing(a_pod("huge", cpu="99")))
+    tones = [entry["tone"] for entry in fetch_list(admin_client, "prod")["entries"]]
+    assert tones.count("edit") == 2
+    assert [entry for entry in read_entries(admin_client, "prod") if "first" in entry or "huge" in entry] == [
+        "first → big",
+        "huge not scheduled",
+    ]
+    assert fetch_list(admin_client, "prod")["since"] == ""
+    assert prune_history(Cluster.objects.get().pk, first_us + 1_000_000)
+    assert read_entries(admin_client, "prod")[1:] == ["huge not scheduled"]
+    assert fetch_list(admin_client, "prod")["since"]
