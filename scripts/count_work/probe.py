@@ -7,6 +7,7 @@ import io
 import json
 import os
 import sys
+from collections import deque
 from collections.abc import Callable
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from django.core.management import call_command
 from django.db import transaction
 
 _Action = Callable[[], object]
+_FRAMES = 24  # enough for each kind of step to count alike, wherever they begin
 
 
 def _prepare_import(nodes: int) -> _Action:
@@ -52,6 +54,33 @@ def _prepare_large_save(steps: int) -> _Action:
     return lambda: list(write_pieces(choose_extent(cluster, first, None), FileOptions(cluster.name)))
 
 
+def _prepare_frames(steps: int) -> _Action:
+    from dashboard.board.frames.presenters import FramePresenter
+    from dashboard.board.frames.schemas import Rights, View
+    from scheduler import services
+    from scheduler.models import Cluster
+    from scheduler.services.imports import DEMOS
+
+    pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "example.org/main:1"}]}
+    template = {"metadata": {"annotations": {"podium.dev/duration": "5s"}}, "spec": pod}
+    job = {"completions": 100_000, "parallelism": 3, "template": template}
+    cluster = DEMOS["lab"](f"frames-{steps}-{os.getpid()}")
+    services.objects_apply(
+        cluster.pk, [{"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "churn"}, "spec": job}]
+    )
+    rows = deque[Cluster](maxlen=_FRAMES + 1)
+    for _ in range(steps + _FRAMES):
+        if not services.take_step(cluster.pk):
+            raise RuntimeError("The Job has ended too early.")
+        rows.append(Cluster.objects.get(pk=cluster.pk))
+
+    def present(row: Cluster) -> object:
+        return FramePresenter(row, View("board"), Rights()).present()
+
+    present(rows.popleft())
+    return lambda: list(map(present, rows))
+
+
 def _prepare_writes(count: int) -> _Action:
     from scheduler.models import Node
     from scheduler.services.imports import DEMOS
@@ -80,6 +109,8 @@ def _prepare_diagnosis(number: int) -> _Action:
 
 _SCENARIOS = {
     "fixes": (_prepare_diagnosis, 1),
+    "frames-100": (_prepare_frames, 100),
+    "frames-10000": (_prepare_frames, 10_000),
     "import": (_prepare_import, 100),
     "save": (_prepare_save, 10),
     "save-60": (_prepare_large_save, 30),

@@ -210,6 +210,8 @@ SCENARIOS = {
     "import": _Scenario("Importing 100 nodes and 2,000 pods", _measure_import, is_steady=True),
     "save": _Scenario("Saving ten steps of tour", _measure_probe, is_steady=True),
     "save-60": _Scenario("Saving 30 steps on 60 nodes", _measure_large_save, is_steady=True),
+    "frames-100": _Scenario("The frames of 24 steps of a Job, after 100", _measure_probe, is_steady=True),
+    "frames-10000": _Scenario("The same after 10,000 steps", _measure_probe, is_steady=True),
     "fixes": _Scenario("`diagnose --fixes` of tour and demo", _measure_probe, is_steady=True),
     "run": _Scenario(f"Run on demo, at full speed and unwatched, as the mean of {_RUNS}", _measure_run),
     "writes": _Scenario("100 model writes in one transaction", _measure_probe, is_steady=True),
