@@ -72,7 +72,7 @@ def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, 
         press_and_wait(page, "s")
         assert page.evaluate(FIND_SCROLLING) == [], step
         assert (rows.evaluate(FIND_OVERFULL_LINES), last_bar.bounding_box()) == ([], place), step
-        if number := rows.get_attribute("data-cycle"):
+        if (number := rows.get_attribute("data-cycle")) and int(number) not in checked:
             explained = elsewhere(explain_cycle, cluster, int(number))
             assert rows.evaluate(READ_ROWS) == explained, number
             totals = sorted(node["total"] for node in explained["nodes"].values() if node["scores"])
@@ -92,7 +92,7 @@ def test_the_first_step_fills_its_frame_without_moving_a_cell(visit, writer):
     cells, bars = page.locator(".rows-line[data-node=node-c2] > *"), page.locator(".rows-total-bar")
     boxes = [cell.bounding_box() for cell in cells.all()]
     expect(page.locator(".rows-score:empty")).to_have_count(8 * 6)
-    expect(page.locator("run-lanes")).to_have_attribute("data-unstarted", "")
+    expect(page.locator("run-list")).to_have_text("Nothing has happened yet.", use_inner_text=True)
     assert violations(page) == []
     page.get_by_role("switch", name="Hide answers").check()
     expect(page.locator(".rows-cell, .pod-bar [data-state]")).to_have_count(0)

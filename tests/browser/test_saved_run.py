@@ -15,7 +15,7 @@ from tests.sampling import IS_FULL
 from tests.saved_runs import create_cluster, play, save_run
 from tests.scheduler.builders import a_node, a_pod
 
-FRAME = "cluster-clock, #status-sentence, #status-note, pod-lanes .lanes-body, .lanes-flags, .lanes-ticks"
+FRAME = "cluster-clock, #status-sentence, #status-note, run-list ol, pod-lanes .lanes-body, .lanes-flags, .lanes-ticks"
 ROWS = ".rows-title, .stage-heading, .rows-phases, .rows-grid, .rows-panel, .rows-summary, .rows-outcome"
 PARTS = {
     "": f"{FRAME}, .queue-loop > :not([data-empty]), {ROWS}, .stage-workloads",  # a file invites no change

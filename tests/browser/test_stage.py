@@ -53,9 +53,9 @@ def test_no_node_or_queue_box_moves_once_a_run_has_begun(visit, writer, runner, 
     assert watched["moved"] == []
     assert watched["frames"] > 1
     expect(page.locator(".workload-index li, .stage-workloads li").first).to_be_visible()
-    has_cycle = name != "outage"  # its headline is about a StatefulSet that gets no new pod
-    expect(page.get_by_title("Go to that moment")).to_be_visible(visible=has_cycle)
-    expect(page.locator(".stage-differences", has_text="argocd")).to_be_visible(visible=not has_cycle)
+    expect(page.locator(".stage-heading", has_text="The nodes now")).to_be_visible(visible=name == "tour")
+    expect(page.get_by_title("Go to that moment")).to_be_visible(visible=name == "rollout")
+    expect(page.locator(".stage-differences", has_text="argocd")).to_be_visible(visible=name == "outage")
     assert find_faults(page) == []
 
 

@@ -30,7 +30,7 @@ def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(vi
 
     run_to_end(page)
     expect(status).to_contain_text("2 other pods went to")
-    expect(page.locator("node-rows")).to_contain_text("Why pod-1 went to")
+    expect(page.locator("node-rows")).to_contain_text("Why pod-3 went to")
     page.get_by_role("button", name="Restart").click()
     expect(status).to_have_text("Edit 2: Added 3 pods. 3 pods are in the queue.")
     expect(queues).to_contain_text("pod-3")

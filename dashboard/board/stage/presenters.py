@@ -25,7 +25,7 @@ from dashboard.cycles.rows.cycle import build_cycle_rows
 from dashboard.cycles.rows.nodes import MAX_UNGROUPED
 from dashboard.cycles.schemas import RowsView
 from scheduler import store
-from scheduler.analysis.lives.facts import Reconcile
+from scheduler.analysis.lives.facts import Reconcile, is_daemon_set
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.models import Cluster
@@ -101,7 +101,9 @@ class StagePresenter:
         `result` is that of the latest change, if its run has ended. `subject` is the headline's.
         """
         refusal = None if self.explains_pod else self._explain_refusal()
-        shown = self._pod_explanation or (_Explanation() if forecast or refusal else self._explain_moment(subject))
+        shown = self._pod_explanation or (
+            _Explanation() if forecast or refusal else self._explain_moment(subject, result)
+        )
         latest = self._snapshot.cycle
         stage: Stage = {
             "layout": "rows" if self.has_rows else "picture",
@@ -192,7 +194,7 @@ class StagePresenter:
         with reveal_values(), store.reading(self._cluster.pk, self._seq) as state:  # it reads no sensitive value
             return present_refusal(state, refusal)
 
-    def _explain_moment(self, subject: ObjectKey | None) -> _Explanation:
+    def _explain_moment(self, subject: ObjectKey | None, result: Table | None) -> _Explanation:
         """Return the step's own decision, or else one that still holds, unless pods wait or were harmed."""
         snapshot, latest = self._snapshot, self._snapshot.cycle
         if latest and latest["outcome"] == "open":
@@ -202,7 +204,7 @@ class StagePresenter:
         is_mirror = hasattr(self._cluster, "mirror") and not self._view.at
         if self._is_running or self._view.is_playing or is_mirror:
             return self._explain_latest_decision()
-        return self._explain_pause(subject)
+        return self._explain_pause(subject, result)
 
     def _explain_step(self) -> _Explanation | None:
         if self._snapshot.step_rows is None:
@@ -222,17 +224,18 @@ class StagePresenter:
         is_stale = self._is_stale(cycle_seq, recent)
         return _Explanation(self._snapshot.presented_cycle, is_earlier=True, is_stale=is_stale)
 
-    def _explain_pause(self, subject: ObjectKey | None) -> _Explanation:
+    def _explain_pause(self, subject: ObjectKey | None, result: Table | None) -> _Explanation:
         """With a `subject`, its pods come first, and only its decisions count."""
         cluster, seq, latest = self._cluster, self._seq, self._snapshot.cycle
         cycle_pod = latest["pod"] if latest else ""
-        own = read_subject_pods(cluster, seq, subject, cycle_pod) if subject else None
+        own = read_subject_pods(cluster, seq, subject) if subject else None
         queued = own.queued if own else []
         if self.has_rows or not own:  # the rows have every workload's pods, and the picture's dock only one's
             queued = queued + self._list_queued(UNSCHEDULABLE, BACKOFF, ACTIVE)
         recent = read_recent_run(cluster, self._since, seq, queued, cycle_pod)
         cycle_seq = self._get_cycle_seq()
-        holds = cycle_seq and (not own or own.has_cycle_pod) and not self._is_stale(cycle_seq, recent)
+        is_own = own is None or _are_told_together(own.owner, recent.cycle_owner, result)
+        holds = cycle_seq and is_own and not self._is_stale(cycle_seq, recent)
         is_last_step = self._snapshot.step_rows is None
         if holds and is_last_step and cycle_pod in recent.failed and not recent.has_harm:
             return _Explanation(self._snapshot.presented_cycle)  # it has the same verdicts, and the preemption's too
@@ -247,7 +250,7 @@ class StagePresenter:
             return _Explanation()
         if split := self._show_reconcile([one for one in recent.reconciles if not own or one.key == own.owner]):
             return split
-        if holds and not recent.is_daemon:
+        if holds and not (recent.cycle_owner and is_daemon_set(recent.cycle_owner)):
             return _Explanation(self._snapshot.presented_cycle, is_earlier=not is_last_step)
         return _Explanation()
 
@@ -296,3 +299,9 @@ class StagePresenter:
                 return _Explanation(load_cycle_view(self._cluster, record), is_earlier=True)
         except FaultyCycle:
             return None
+
+
+def _are_told_together(subject: ObjectKey, owner: ObjectKey | None, result: Table | None) -> bool:
+    """The headline's sentence is about all the workloads that have its subject's rank."""
+    ranks = {row.owner: row.rank for row in result.rows} if result else {}
+    return owner == subject or (owner in ranks and ranks[owner] is ranks.get(subject))

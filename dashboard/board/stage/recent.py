@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from scheduler import store
-from scheduler.analysis.lives.facts import Reconcile, is_daemon_set
+from scheduler.analysis.lives.facts import Reconcile
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.queue.entry import UNSCHEDULABLE
@@ -23,12 +23,11 @@ class RecentRun(NamedTuple):
     has_harm: bool  # whether a pod was evicted or preempted
     reconciles: Sequence[Reconcile]  # the latest first
     failed: Sequence[str]  # those of the given pods that have failed an attempt
-    is_daemon: bool  # whether the last cycle's pod is a DaemonSet's
+    cycle_owner: ObjectKey | None  # the top-level owner of the last cycle's pod
 
 
 class _SubjectPods(NamedTuple):
     owner: ObjectKey
-    has_cycle_pod: bool
     queued: list[str]
     unschedulable: list[str]
 
@@ -43,11 +42,11 @@ def read_recent_run(cluster: Cluster, after: int, seq: int, queued: Sequence[str
             facts.last_harm.get(run.seq) > after,
             facts.list_reconciles(after, run.seq, _MAX_RECONCILES),
             [pod for pod in queued if pod in present and facts.has_failed(present[pod], after, run.seq)],
-            cycle_pod in present and is_daemon_set(present[cycle_pod].owner),
+            present[cycle_pod].owner if cycle_pod in present else None,
         )
 
 
-def read_subject_pods(cluster: Cluster, seq: int, subject: ObjectKey, cycle_pod: str) -> _SubjectPods:
+def read_subject_pods(cluster: Cluster, seq: int, subject: ObjectKey) -> _SubjectPods:
     """Return the waiting pods of the headline's workload or bare pod. A pod that it names comes first."""
     with reveal_values(), store.reading(cluster.pk, seq) as state:  # it reads no sensitive value
         owner = find_top_owner(state, subject)
@@ -56,5 +55,4 @@ def read_subject_pods(cluster: Cluster, seq: int, subject: ObjectKey, cycle_pod:
         named = f"{subject[1]}/{subject[2]}" if subject[0] == "Pod" else ""
         keys = sorted((pod.key for pod in pods if not pod.node_name), key=lambda key: (key != named, key))
         places = {key: queued.place for key in keys[:_MAX_WAITING] if (queued := state.queued(key))}
-        has_cycle_pod = any(pod.key == cycle_pod for pod in pods)
-    return _SubjectPods(owner, has_cycle_pod, list(places), [key for key in places if places[key] == UNSCHEDULABLE])
+    return _SubjectPods(owner, list(places), [key for key in places if places[key] == UNSCHEDULABLE])

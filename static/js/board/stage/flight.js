@@ -9,14 +9,9 @@ import { canFollow, listMoves } from './moves.js';
 const FLIGHT_MS = 320; // it lands before the next step of the default pace
 const LEAVING_MS = 600; // longer, because nothing leads the eye there
 const LEAVING_PX = 40; // about a node's height
-const RESERVED = {
-  background: 'none',
-  boxShadow: 'none',
-  color: 'transparent',
-  outline: '1px dashed var(--accent)',
-  outlineOffset: '-1px',
-};
 const SCROLLERS = '.queue-box, .picture-scroll, .rows-scroll, .board';
+/** @type {Set<string>} the pods on their way to a node */
+const flying = new Set();
 
 /** Return the first visible match, preferring earlier selectors. @param {string[]} selectors */
 function findVisible(...selectors) {
@@ -60,16 +55,18 @@ function findEnd(move, start) {
   return target && locate(target);
 }
 
-/** Draw a pod's place dashed until its label arrives. An animation outlasts the redrawing of a brick. @param {string} pod */
-function reservePlace(pod) {
-  for (const brick of document.querySelectorAll(`${matchNodes()} ${matchPod(pod)}`)) {
-    brick.animate([RESERVED, RESERVED], FLIGHT_MS);
+/** A pod's place is dashed until its label arrives. @param {string} pod @param {boolean} isReserved */
+function reservePlace(pod, isReserved) {
+  if (isReserved) flying.add(pod);
+  else flying.delete(pod);
+  for (const brick of document.querySelectorAll(`:is(board-picture, node-rows) ${matchPod(pod)}`)) {
+    brick.toggleAttribute('data-reserved', isReserved);
   }
 }
 
 /** @param {Move} move @param {Point} start @param {Point} end */
 function fly({ kind, pod, label, to }, start, end) {
-  if (kind === 'place') reservePlace(pod);
+  if (kind === 'place') reservePlace(pod, true);
   const isLeaving = kind === 'leave';
   const flyer = h('div', {
     class: 'flight',
@@ -83,7 +80,10 @@ function fly({ kind, pod, label, to }, start, end) {
     { translate: [start, end].map(({ x, y }) => `${x}px ${y}px`), opacity: [1, 1, isLeaving ? 0 : 1] },
     { duration: isLeaving ? LEAVING_MS : FLIGHT_MS, easing: 'ease-in-out' },
   );
-  animation.onfinish = animation.oncancel = () => flyer.remove();
+  animation.onfinish = animation.oncancel = () => {
+    flyer.remove();
+    if (kind === 'place') reservePlace(pod, false);
+  };
 }
 
 /** Measure where each move starts while the old frame is on screen, and where it ends once the new one is. @param {import('../../store.js').Store} store */
@@ -104,6 +104,7 @@ export function startFlights(store) {
     }
   });
   store.addEventListener('painted', () => {
+    for (const pod of flying) reservePlace(pod, true); // drawing has removed the mark
     const flights = planned.map(({ move, start }) => ({ move, start, end: findEnd(move, start) }));
     for (const { move, start, end } of flights) if (end) fly(move, start, end);
     shown = store.state;

@@ -70,7 +70,7 @@ def test_a_run_rests_on_a_waiting_pod_else_the_nodes_after_harm_else_the_last_pl
         play(cluster)
         return fetch(admin_client)
 
-    assert describe(play_edit(a_pod("a", cpu="3")))[:2] == ("a", "bound")
+    assert describe(play_edit(a_pod("a", cpu="3"), a_pod("b", cpu="0")))[:2] == ("b", "bound")
     frame = play_edit(a_pod("huge", cpu="9"), a_pod("small", cpu="0"))
     assert (frame["cycle"], frame["stage"]["waiting"]["pod"]) == (None, "default/huge")
     assert [row["verdict"]["text"] for row in frame["preview"]["nodes"]] == ["lacks 8 cpu"]
@@ -78,7 +78,7 @@ def test_a_run_rests_on_a_waiting_pod_else_the_nodes_after_harm_else_the_last_pl
     frame = play_edit(a_pod("urgent", cpu="3", priority=9))
     assert (frame["cycle"], frame["preview"], frame["stage"]["now"]["arrived"]) == (None, None, ["default/urgent"])
     assert list_departures(frame) == [("node-0", ["default/a"], "preempted by `default/urgent`")]
-    assert frame["stage"]["now"]["free"] == {"node-0": ["1", "15.5Gi"]}
+    assert frame["stage"]["now"]["free"] == {"node-0": ["1", "15.25Gi"]}
 
 
 def test_a_cycle_is_not_shown_beside_nodes_that_have_changed(admin_client):

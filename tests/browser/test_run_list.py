@@ -1,0 +1,75 @@
+"""The run's list leads to its moments, and a run ends on the nodes now."""
+
+from playwright.sync_api import expect
+
+from scheduler import services
+from scheduler.services.imports import DEMOS
+from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
+from tests.browser.looks import violations
+from tests.browser.pages import press_and_wait
+from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.run_stories import finish
+
+WATCH_BRICKS = """() => {
+  window.reserved = [];
+  const note = (changes) => window.reserved.push(...changes.map(({ target }) => target.dataset.select));
+  new MutationObserver(note).observe(document.body, { subtree: true, attributeFilter: ['data-reserved'] });
+}"""
+
+
+def open_board(visit, name, **options):
+    page = visit(**options).log_in().open(f"/c/{name}/")
+    page.set_viewport_size({"width": 1366, "height": 650})
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
+    return page
+
+
+def test_the_tour_ends_on_its_nodes_and_each_entry_leads_to_its_steps(visit, writer):
+    cluster = elsewhere(DEMOS["tour"])
+    page = open_board(visit, "tour", reduced_motion="no-preference")
+    page.evaluate(WATCH_BRICKS)
+    press_and_wait(page, "s")
+    page.wait_for_function("() => window.reserved.includes('pod:shop/checkout')")
+    expect(page.locator("[data-reserved]")).to_have_count(0)
+    elsewhere(finish, cluster)
+    heading, entries = page.locator(".stage-heading"), page.locator("run-list li:visible > button")
+    expect(heading).to_have_text("The nodes now")
+    expect(page.locator("[data-node=node-c2] .now-pods")).to_have_text(
+        "payments web preview preempted by shop/payments"
+    )
+    expect(entries).to_have_count(13)
+    expect(page.locator("run-list [aria-current]")).to_have_count(0)
+    assert violations(page) + find_layout_faults(page) == []
+
+    failures = entries.filter(has_text="fits no node")
+    for cycle in (3, 4):
+        failures.click()
+        expect(heading).to_have_text(f"Why report got no node Cycle {cycle}")
+    expect(failures).to_have_attribute("aria-current", "step")
+    page.set_viewport_size({"width": 390, "height": 800})
+    expect(page.locator("run-list").get_by_role("button", name="later")).to_be_visible()
+    page.keyboard.press("End")
+    page.keyboard.press("Enter")
+    expect(heading).to_contain_text("Why web-zone")
+    expect(page.locator("run-list").get_by_role("button", name="earlier")).to_be_visible()
+
+
+def test_a_run_has_its_edit_in_the_headline_and_the_edit_its_table(visit, writer):
+    cluster = elsewhere(a_cluster, 1, 0, 1, "demo")
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("huge", cpu="9", priority=1), a_pod("small")])
+    page = open_board(visit, "demo")
+    elsewhere(services.run_start, cluster.pk)  # no runner takes it up
+    expect(page.locator("#status-sentence")).to_have_text("Added 2 pods. Running: 0 pods placed, 2 waiting.")
+    expect(page.locator(".topbar .button-primary")).to_have_text("Pause")
+    elsewhere(services.run_pause, cluster.pk)
+    elsewhere(finish, cluster)
+    expect(page.locator(".stage-heading")).to_have_text("The nodes now, and why none takes huge")
+    expect(page.locator(".rows-band")).to_contain_text("lacks 6 cpu")
+    expect(page.locator(".cycle-pod")).to_contain_text("Waiting huge")
+    assert violations(page) + find_layout_faults(page) == []
+    edit = page.locator("run-list [data-tone=edit] > button")
+    edit.click()
+    expect(page.locator(".stage-differences")).to_contain_text("default/huge")
+    edit.click()
+    expect(page.locator(".stage-differences")).to_have_count(0)
