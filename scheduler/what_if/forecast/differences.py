@@ -222,7 +222,8 @@ def _compare_counts(old: _Side, new: _Side, follows_nodes: bool) -> Iterator[tup
         yield Fate.REPLACED, min(placed, ends[""])
         yield Fate.DELETED, withdrawn
     yield Fate.UNPLACED, min(-placed, unplaced)
-    yield Fate.PLACED, min(placed, -unplaced)
+    added = max(new.end.desired - old.end.desired, 0)
+    yield Fate.PLACED, min(placed, added - unplaced) if unplaced < 0 else 0
     yield Fate.NOT_PREEMPTED, -ends["preempted"]
     deleted_first = max(min(-ends["evicted"], ends[""]), 0)  # not spared, but deleted before their eviction
     yield Fate.NOT_EVICTED, -ends["evicted"] - deleted_first

@@ -310,3 +310,12 @@ def test_a_run_that_stops_before_the_controllers_start_is_not_finished(admin_cli
     status = fetch_status(admin_client, "demo")
     assert read_sentence(status) == "Simulation idle: no Pending pods. There are more steps to run."
     assert read_note(status).startswith("Next")
+
+
+def test_pods_that_waited_and_added_ones_are_counted_together(admin_client):
+    cluster = a_cluster(4, 0, 0, "demo", more=[build_workload("web", 3)])
+    while not cluster.pods.exclude(node_name="").exists():
+        take_steps(cluster, 1)
+    services.objects_apply(cluster.pk, [build_workload("web", 5)])
+    finish_run(cluster)
+    assert read_headline(admin_client).endswith("Since then, 4 pods of default/web went to 4 nodes.")
