@@ -16,6 +16,7 @@ _CommandParts = tuple[tuple[int, int], ...]
 _MAX_ENTRIES = 14  # about as many as fit on a laptop's screen; a longer chapter no longer tells workloads apart
 _PERIOD_US = 300 * SECOND_US  # the chapters of a mirror, which has no edits
 _RECENT = 4  # facts of a tally; enough to see a backoff double
+_DEPARTURES = frozenset({Kind.EVICTED, Kind.DELETED, Kind.COMPLETED})  # bare pods that leave share an entry
 _TOLD_BY_EDIT = frozenset({Kind.DELETED, Kind.NODE_ADDED, Kind.NODE_DELETED, Kind.SPLIT, Kind.UPDATED})
 
 
@@ -139,7 +140,8 @@ class RunList:
         self._open, self._unmerged, self._last_us = {}, [], heading.at_us
 
     def _add_fact(self, fact: Fact, pause_us: int) -> None:
-        key = (fact.kind,) if self._unmerged is None else (fact.kind, fact.owner, fact.variant)
+        is_shared = self._unmerged is None or (fact.kind in _DEPARTURES and fact.owner[0] == "Pod")
+        key = (fact.kind,) if is_shared else (fact.kind, fact.owner, fact.variant)
         if key in self._open:
             self._open[key].add(fact)
         else:

@@ -14,9 +14,9 @@ import { groupPods, namePods } from './bar-cell.js';
 /** @typedef {import('../../rows/types.js').Scene} Scene */
 /** @typedef {{element: Element, text: string, boxes?: number, pods: number, rank: number}} Chip those of a low `rank` give way first */
 
-const [LINE, CHIP_MARGINS, MORE_WIDTH] = [24, 16, 34]; // px, as in stage.css
+const [LINE, DENSE_LINE, CHIP_MARGINS, MORE_WIDTH] = [24, 16, 16, 34]; // px, as in stage.css
 const FONT_RATIO = 12 / 11; // of a chip's font to the one that is measured
-const MAX_DEPARTED = 4; // workloads before one cause
+const MAX_DEPARTED = 8; // workloads before one cause
 const HARMS = ['evicted', 'preempted', 'failed'];
 
 /** @param {BarPod} pod */
@@ -82,10 +82,13 @@ function listAbsence({ absences = {} }, { name }) {
 
 /** @param {Chip[]} chips @param {number} room @param {boolean} hasMore */
 function countLines(chips, room, hasMore) {
-  const widths = chips.map(({ text, boxes = 1 }) => Math.min(room, measureText(text) * FONT_RATIO + boxes * CHIP_MARGINS));
+  const widths = chips.map(({ text, boxes = 1 }) => {
+    const width = measureText(text) * FONT_RATIO + boxes * CHIP_MARGINS;
+    return boxes > 1 ? width : Math.min(room, width); // only a departure wraps
+  });
   let [lines, left] = [0, 0];
   for (const width of hasMore ? [...widths, MORE_WIDTH] : widths) {
-    if (width > left) [lines, left] = [lines + 1, room];
+    if (width > left) [lines, left] = [lines + Math.ceil(width / room), room];
     left -= width;
   }
   return lines;
@@ -99,6 +102,7 @@ function fitChips(chips, node, room, lines) {
     const dropped = dropping.shift();
     shown = shown.filter((chip) => chip !== dropped);
   }
+  if (countLines(shown, room, shown !== chips) > lines) shown[0].element.setAttribute('data-cut', '');
   const rest = chips.filter((chip) => !shown.includes(chip));
   const title = rest.map(({ text }) => text).join('\n');
   const pods = rest.reduce((total, chip) => total + chip.pods, 0);
@@ -121,13 +125,17 @@ export function buildNowCells({ view, layout }, now, node, height) {
   groups.sort((a, b) => Number(isDaemon(a[0])) - Number(isDaemon(b[0])));
   const chips = [...groups.map((pods) => buildPodChip(pods, lines > 1)), ...departures];
   const room = getWidth(layout, 'pods') - CHIP_MARGINS;
-  const pods = buildCell(
-    { class: 'now-pods', 'data-select': `node:${node.name}` },
-    fitChips(chips, node.name, room, lines),
-  );
+  const isDense = countLines(chips, room, false) > lines;
+  const most = isDense ? Math.floor(height / DENSE_LINE) : lines;
+  const props = { class: 'now-pods', 'data-select': `node:${node.name}`, 'data-dense': isDense };
+  const pods = buildCell(props, fitChips(chips, node.name, room, most));
   if (!view.attempt) return [pods, ...free.map((amount) => buildCell({ class: 'rows-free' }, amount))];
   const title = verdict && [verdict.filter, verdict.text].filter(Boolean).join(': ');
-  const words = [h('span', { class: 'clip' }, verdict?.text), ' ', h('small', { class: 'clip' }, verdict?.note ?? verdict?.filter)];
+  const words = [
+    h('span', { class: 'clip' }, verdict?.text),
+    ' ',
+    h('small', { class: 'clip' }, verdict?.note ?? verdict?.filter),
+  ];
   return [buildCell({ class: 'rows-band', title }, words), pods];
 }
 

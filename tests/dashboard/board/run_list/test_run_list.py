@@ -130,3 +130,8 @@ def test_a_mirror_has_a_chapter_for_each_five_minutes_and_says_where_its_pruned_
     assert prune_history(Cluster.objects.get().pk, first_us + 1_000_000)
     assert read_entries(admin_client, "prod")[1:] == ["huge not scheduled"]
     assert fetch_list(admin_client, "prod")["since"]
+
+
+def test_bare_pods_that_leave_share_an_entry(admin_client):
+    services.nodes_drain(a_cluster(1, 0, 3, "demo").pk, ["node-0"])
+    assert read_entries(admin_client)[1:] == ["3 pods evicted from node-0"]
