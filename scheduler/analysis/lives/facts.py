@@ -205,6 +205,8 @@ class Facts:
         self._add(Kind.PLACED_DAEMON if is_daemon_set(life.owner) else kind, life, life.owner, node=decision["node"])
 
     def _read_step(self, step: events.ScenarioStepPlayed) -> None:
+        if not step.refused and (step.edit_seq or step.action != "add"):  # it may relabel a pod that a rule selects
+            self.last_change.set(self._seq, self._seq)
         if step.edit_seq:
             self._add(Kind.CARRIED_EDIT, step.name, detail=step.refused)
             return

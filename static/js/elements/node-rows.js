@@ -298,7 +298,7 @@ export class NodeRows extends HTMLElement {
     if (form === 'stage') {
       const nodes = this.places.arrange(stage.nodes, cluster, stage.start_seq);
       const forecast = hasPanel ? stage.forecast : undefined;
-      const refusal = hasPanel ? stage.refusal : undefined;
+      const refusal = hasPanel && !showsResult(this.state) ? stage.refusal : undefined;
       const joined = joinStage(view, {
         ...stage,
         nodes,
