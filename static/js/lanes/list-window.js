@@ -7,7 +7,7 @@
  * @returns {[number, number]}
  */
 export function fitWindow(widths, room, anchor, direction) {
-  const ends = { [-1]: anchor, 1: anchor };
+  /** @type {Record<number, number>} */ const ends = { [-1]: anchor, 1: anchor };
   let left = room - (widths[anchor] ?? 0);
   for (const way of [direction, -direction]) {
     while (widths[ends[way] + way] <= left) {

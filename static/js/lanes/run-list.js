@@ -45,8 +45,8 @@ class RunList extends HTMLElement {
   start(store, { stepper }) {
     Object.assign(this, { store, stepper });
     this.append(this.note, this.earlier, this.list, this.later);
-    this.list.addEventListener('click', ({ target }) => this.select(this.locate(target)));
-    this.list.addEventListener('keydown', (event) => this.handleKey(event));
+    this.list.addEventListener('click', (/** @type {Event} */ { target }) => this.select(this.locate(target)));
+    this.list.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.handleKey(event));
     new ResizeObserver(() => requestAnimationFrame(() => this.arrange(this.findWanted()))).observe(this);
   }
 
