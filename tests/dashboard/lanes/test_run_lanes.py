@@ -1,7 +1,6 @@
 """What the lanes draw and the status line says of a run."""
 
 import random
-from collections import Counter
 
 import pytest
 
@@ -17,6 +16,7 @@ from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
 from tests.dashboard.board.frames.fetching import fetch_status, fetch_timeline
 from tests.dashboard.board.status.status_line import read_detail
+from tests.dashboard.lanes.drawn_queues import check_picture
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed, change_randomly
@@ -25,12 +25,9 @@ from tests.scheduler.run_stories import FRONT, begin_rollout, build_template, ch
 from tests.scheduler.selectors.lives_check import check_run
 
 pytestmark = pytest.mark.django_db
-QUEUES = ("active", "backoff", "unschedulable", "gated")
 
 
-def get(client, cluster, is_strip=False, **query):
-    if is_strip:
-        return client.get(f"/c/{cluster.name}/run.json", {"strip": 1}).json()  # only this released route has one
+def get(client, cluster, **query):
     return fetch_timeline(client, cluster.name, page="lanes", **query)
 
 
@@ -47,20 +44,7 @@ def list_notes(client, cluster, **query):
 
 
 def check_drawn_queues(client, cluster, **query):
-    """At each moment, the bars and the bands together have the pods of each queue."""
-    picture = get(client, cluster, **query)["picture"]
-    cluster.refresh_from_db()
-    ends = [*(seq - 1 for _, seq, _ in picture["stops"][1:]), cluster.seq]
-    moments = {stop[0]: (index, end) for index, (stop, end) in enumerate(zip(picture["stops"], ends, strict=True))}
-    for x, (index, seq) in moments.items():
-        drawn = Counter()
-        for lane in picture["lanes"]:
-            drawn.update(bar["shade"] for bar in lane.get("bars", ()) if bar["x0"] <= x < bar["x1"])
-            drawn.update({band["shade"]: band["counts"][index] for band in lane.get("bands", ())})
-        drawn["unschedulable"] += drawn["nominated"]
-        with store.reading(cluster.pk, seq) as state:
-            queued = Counter(entry.place.removeprefix("error_") for entry in state.queue)
-        assert [drawn[queue] for queue in QUEUES] == [queued[queue] for queue in QUEUES], seq
+    check_picture(cluster, get(client, cluster, **query)["picture"])
 
 
 @pytest.mark.slow
@@ -69,7 +53,6 @@ def test_the_picture_has_the_queues_of_each_moment(admin_client, seed):
     cluster = DEMOS["tour"]()
     Life(cluster.pk, seed).live(40)
     check_drawn_queues(admin_client, cluster)
-    check_drawn_queues(admin_client, cluster, is_strip=True)
 
 
 @pytest.mark.slow
@@ -123,7 +106,7 @@ def test_the_caption_names_no_undone_cycle(admin_client):
     assert get(admin_client, cluster)["cycle"] == 1
 
 
-@pytest.mark.parametrize("query", [{}, {"is_strip": True}, {"at": 1}, {"open": ["rest", "no/such/lane"]}])
+@pytest.mark.parametrize("query", [{}, {"at": 1}, {"open": ["rest", "no/such/lane"]}])
 def test_an_empty_cluster_has_no_bars(admin_client, query):
     lanes = get(admin_client, a_cluster(nodes=0, pods=0, bound=0), **query)["picture"]["lanes"]
     assert not any(lane.get("bars") or lane.get("bands") for lane in lanes)
