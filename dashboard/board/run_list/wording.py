@@ -56,7 +56,7 @@ def _name_pods(tally: Tally) -> tuple[str, str]:
     owner = make_plain(tally.recent[-1].owner[2])
     if tally.subjects == 1:
         return f"`{owner}`", f"`{_name_last(tally)}`"
-    return f"`{owner} ×{tally.subjects:,}`", f"{tally.subjects:,} pods of `{owner}`"
+    return f"`{owner} ×{tally.subjects:,}`", f"{count(tally.subjects, 'pod')} of `{owner}`"
 
 
 def _inflect(tally: Tally, singular: str, plural: str) -> str:
@@ -165,7 +165,9 @@ def _describe_update(tally: Tally) -> EntryWords:
 def _describe_claims(tally: Tally) -> EntryWords:
     claims = _name_subjects(tally, "claim")
     if tally.subjects > 1:
-        return EntryWords("plain", f"`{claims}`", "bound", f"{claims} were bound.")
+        return EntryWords(
+            "plain", f"`{claims}`", "bound", f"{count(tally.subjects, 'claim was', 'claims were')} bound."
+        )
     volume = make_plain(tally.recent[-1].detail)
     target = f"`{volume}`" if volume else "a new volume"
     sentence = f"The claim `{claims}` was bound to {target}."
