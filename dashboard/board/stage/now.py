@@ -57,10 +57,10 @@ def explain_absences(cluster: Cluster, seq: int, subject: ObjectKey | None) -> d
 
 
 def _has_arrived(lives: Lives, key: str, node: str, after: int, seq: int) -> bool:
-    life = next((life for life in reversed(lives.by_pod.get(key, ())) if life.stretches[0].seq <= seq), None)
-    if life is None or life.is_resting:
+    namesakes = lives.list_lives(key, seq)
+    if not namesakes or namesakes[-1].is_resting:
         return False
-    before = life.find_stretch(max(after, lives.first_seq))
+    before = namesakes[-1].find_stretch(max(after, lives.first_seq))
     return before is None or before.node != node or before.place in PLACES
 
 
