@@ -16,6 +16,7 @@ from scheduler.analysis.lost_nodes import explain_unreplaced, is_stranded, list_
 from scheduler.analysis.omitted_pods import count_omitted_pods
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.rejections import Denied, Rejected, RejectionCode, get_rejection_code
+from scheduler.engine.admission.updates import find_errors
 from scheduler.engine.cluster.incremental import select_in_order
 from scheduler.engine.controllers.creation import (
     MAX_PODS,
@@ -47,6 +48,7 @@ from scheduler.engine.simulation.dispatch import find_denial
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.families import WORKLOAD_KINDS as WORKLOAD_KINDS
 from scheduler.engine.state.families import Family, find_pod_owners, find_starting_owners, get_families
+from scheduler.engine.state.listing import is_from_server
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owner_chains import find_object as find_object
 from scheduler.engine.state.owner_chains import find_top_owner as find_top_owner
@@ -535,7 +537,7 @@ def is_controllable(family: Family) -> bool:
 class Obstacle:
     """Why a controller creates no pods. `detail` is `message` without the name of the rejected object."""
 
-    code: RejectionCode | Literal["suspended", "paused", "ordered", "too-large", "stranded"]
+    code: RejectionCode | Literal["suspended", "paused", "ordered", "too-large", "stranded", "invalid"]
     message: str
     detail: str = ""
 
@@ -559,6 +561,8 @@ def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle 
     """Find Podium's reason why a workload has fewer pods than it should."""
     if summary.unreplaced and (cause := explain_unreplaced(state, summary.unreplaced[0])):
         return Obstacle("stranded", cause.removesuffix("."))
+    if error := find_webhook_error(summary):
+        return Obstacle("invalid", f"OpenKruise would reject it: {error}")
     workloads = {key: one for key, one in summary.members.items() if isinstance(one, Workload) and not one.is_finished}
     makers = {key: one for key, one in workloads.items() if get_kind(key[0]).owns_pods and one.spec.replicas != 0}
     for key, workload in (makers or workloads).items():
@@ -579,6 +583,14 @@ def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle 
         message = f"it needs {needed}, and Podium simulates at most {MAX_PODS:,}"
         return Obstacle("too-large", message)
     return None
+
+
+def find_webhook_error(summary: WorkloadSummary) -> Invalid | None:
+    """Return why OpenKruise would reject a UnitedDeployment, unless a cluster has made its subsets' workloads."""
+    united = summary.members.get(summary.key) if summary.key[0] == "UnitedDeployment" else None
+    if united is None or (is_from_server(united) and len(summary.members) > 1):
+        return None
+    return next(iter(find_errors("UnitedDeployment", msgspec.to_builtins(united))), None)
 
 
 def _try_admission(state: SimulationState, key: ObjectKey, workload: Workload) -> Invalid | None:

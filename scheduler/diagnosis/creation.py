@@ -79,12 +79,10 @@ def trace_missing(
     """Return why a workload lacks pods. Return None if nothing shows that a real controller has failed."""
     if obstacle and obstacle.code == "suspended":
         return trace_suspension(evidence, summary)
-    composite = split_by_subset(summary)
-    if composite and composite.owner.workload_kind is None:
-        title = f"{format_key(summary.key)} has no workload template"
-        text = f"{title}: its spec.template names no workload kind, so no subset gets a workload."
-        advice = "Look for a missing or misspelled key under spec.template, such as deploymentTemplate."
-        return RootCause(text, advice, code="pods-missing", subject=summary.key, title=title)
+    if obstacle and obstacle.code == "invalid":
+        title, text = f"{format_key(summary.key)} is invalid", f"{obstacle.message.removesuffix('.')}."
+        advice = "Correct its manifest. `podium plan` lists every error."
+        return RootCause(text, advice, code="pods-missing", subject=summary.key, title=title, source="simulated")
     if taken := _trace_taken_name(evidence, summary) or _trace_reused_name(evidence, summary):
         return taken
     if (namesake := _find_leaving_namesake(evidence, summary)) and (cause := evidence.follow(get_key("Pod", namesake))):
