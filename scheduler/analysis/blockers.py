@@ -14,7 +14,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.pending.conflict import find_blocker
 from scheduler.engine.formatting import list_names
 from scheduler.engine.labels import label_selector
-from scheduler.engine.objects import CSIDriver, Deployment, Pod
+from scheduler.engine.objects import CSIDriver, Deployment, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.selectors import PodAffinity, PodAffinityTerm
@@ -22,7 +22,7 @@ from scheduler.engine.objects.storage import STARTER_PROVISIONER
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.listing import is_known, is_omitted, omits_nodes
+from scheduler.engine.state.listing import is_omitted, omits_kind, omits_nodes
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
@@ -155,30 +155,32 @@ def find_omitted_claim(state: SimulationState, pod: Pod) -> str:
 
 def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
     """Return the kinds that the result for this pod depends on, and that the input omits altogether."""
-    needed, snapshot, pod = ["Node"], state.cluster.peek_snapshot(), state.adapt_pod(pod)
-    for _, _, _, claim in claims.claims_of(pod, snapshot):
+    snapshot, pod, namespace = state.cluster.peek_snapshot(), state.adapt_pod(pod), namespace_of(pod)
+    needed: list[ObjectKey] = [("Node", "", "")]  # without a name if any object of the kind may matter
+    for _, name, _, claim in claims.claims_of(pod, snapshot):
         if claim is None:
-            needed.append("PersistentVolumeClaim")
+            needed.append(("PersistentVolumeClaim", namespace, name))
         elif claim.spec.volume_name:
             volume = claims.persistent_volume(snapshot, claim.spec.volume_name)
             if not (volume and volume.spec.csi):
-                needed.append("PersistentVolume")
+                needed.append(("PersistentVolume", "", claim.spec.volume_name))
             elif volume.spec.csi.get("driver") != STARTER_PROVISIONER:
-                needed.append("CSINode")
+                needed.append(("CSINode", "", ""))
         elif found := claims.storage_class(snapshot, claim):
             driver = state.cluster.get("CSIDriver", "", found.provisioner)
             if found.provisioner == NO_PROVISIONER:
-                needed.append("PersistentVolume")
+                needed.append(("PersistentVolume", "", ""))
             elif isinstance(driver, CSIDriver) and driver.spec.storage_capacity and not snapshot.is_classic:
-                needed.append("CSIStorageCapacity")
+                needed.append(("CSIStorageCapacity", "", ""))
         else:
-            needed.append("PersistentVolume" if claim.spec.storage_class_name == "" else "StorageClass")
+            named = claim.spec.storage_class_name
+            needed.append(("PersistentVolume" if named == "" else "StorageClass", "", named or ""))
     terms = list_terms(pod)
     if any((one := term.namespace_selector) and (one.match_labels or one.match_expressions) for term in terms):
-        needed.append("Namespace")
+        needed.append(("Namespace", "", ""))
     if pod.spec.resource_claims:
-        needed += ["ResourceClaim", "ResourceSlice", "DeviceClass"]
-    return [kind for kind in dict.fromkeys(needed) if not any(state.objects(kind)) and not is_known(state, kind)]
+        needed += [(kind, "", "") for kind in ("ResourceClaim", "ResourceSlice", "DeviceClass")]
+    return list(dict.fromkeys(key[0] for key in needed if omits_kind(state, key[0]) and is_omitted(state, *key)))
 
 
 def describe_absent_nodes(state: SimulationState, pods: Iterable[Pod]) -> str:

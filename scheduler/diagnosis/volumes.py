@@ -32,7 +32,7 @@ from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.state.attachments import attaches_to_one_node
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.listing import is_known, is_missing, is_omitted
+from scheduler.engine.state.listing import is_known, is_omitted
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
@@ -67,7 +67,7 @@ def trace_claims(evidence: Evidence, pod: Pod) -> Iterator[RootCause]:
 def _trace_missing_claim(evidence: Evidence, pod: Pod, key: ObjectKey) -> Iterator[RootCause]:
     """Yield the cause for a claim that the input lacks. If it may exist, the pod's own Warnings say more."""
     cause = RootCause("", code="claim-missing", subject=key)
-    if is_missing(evidence.state, *key):
+    if not is_omitted(evidence.state, *key):
         text, advice = f"Its claim `{key[2]}` does not exist.", "Compare claimName with the claims in its namespace."
         yield replace(cause, text=text, advice=advice, title=f"{format_key(key)} does not exist")
     elif not evidence.list_warnings(get_key("Pod", pod)):

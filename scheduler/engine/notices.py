@@ -129,7 +129,8 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     It is stored in the log, and written into dumps and exports. `lists` has the outcome of each list request to the API
     server, by resource; plain files have at most "events". `api_versions` are the group versions that the server had,
     if a dump recorded them. `read_at` is when Podium read the lists, in RFC 3339. `custom` is None if nothing is known
-    about custom resources. `deleted` has the deleted objects that would otherwise seem to be omitted.
+    about custom resources. `deleted` has the deleted objects that would otherwise seem to be omitted, and `not_found`
+    those that the cluster reports as not found.
     """
 
     lists: dict[str, ListStatus] = {}
@@ -138,9 +139,10 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     read_at: str = ""
     custom: CustomCoverage | None = None
     deleted: tuple[tuple[str, str, str], ...] = ()
+    not_found: tuple[tuple[str, str, str], ...] = ()
 
     def __bool__(self) -> bool:
-        return bool(self.lists or self.notices or self.api_versions or self.read_at or self.custom or self.deleted)
+        return any(msgspec.structs.astuple(self))
 
     def list_notices(self) -> list[Notice]:
         """Return the recorded notices, plus a notice for each reason why resources could not be listed."""
@@ -214,4 +216,5 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
         lists, read_at = self.lists | other.lists | incomplete, max(self.read_at, other.read_at)
         custom = self.custom.merge(other.custom) if self.custom and other.custom else self.custom or other.custom
         deleted = tuple(sorted({*self.deleted, *other.deleted}))
-        return Coverage(lists, self.notices, versions, read_at, custom, deleted).add_notices(other.notices)
+        not_found = tuple(sorted({*self.not_found, *other.not_found}))
+        return Coverage(lists, self.notices, versions, read_at, custom, deleted, not_found).add_notices(other.notices)

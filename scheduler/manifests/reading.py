@@ -13,10 +13,11 @@ import msgspec
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
+from scheduler.engine.cluster.listing import REFERENCED_KINDS
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.notices import MISSPELT_KIND, Coverage, Notice
-from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, key_of, kind_of, strip_nulls
+from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, get_kind, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.karpenter import CATALOG_KIND
@@ -60,6 +61,7 @@ from scheduler.manifests.items import DuplicateKey, Item, Line, type_name
 from scheduler.manifests.json_reader import read_json
 from scheduler.manifests.json_scan import Found
 from scheduler.manifests.limits import DEFAULT, MIB, Limits
+from scheduler.manifests.not_found import NotFoundReports
 from scheduler.manifests.omissions import SKIPPED
 from scheduler.manifests.order import Order, newest_us, order_of
 from scheduler.manifests.pasted import contains_objects, normalize_text, split_pasted_text
@@ -157,6 +159,7 @@ class Reader:
         self.autoscaling = Autoscaling()
         self.runs: dict[tuple[str, int], Any] = {}  # of exports, unchecked, by file and line
         self._grace_periods = True
+        self._not_found = NotFoundReports()
         self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
         self.configuration_errors: list[str] = []  # mere warnings, unless the configuration was asked for
@@ -221,6 +224,13 @@ class Reader:
         if not self.keeps_lone_custom_resources and all(key[0] in self._reduced_kinds for key in self.entries):
             for key, entry in list(self.entries.items()):
                 self.leave_out(key, kinds.why_ignored(entry.manifest["apiVersion"], entry.manifest["kind"]))
+        self._record_not_found()
+
+    def _record_not_found(self) -> None:
+        """Add to `coverage` what the cluster reports as not found, unless a complete list shows that anyway."""
+        unlisted = [kind for kind in REFERENCED_KINDS if not self.coverage.is_complete(get_kind(kind))]
+        if unlisted and (keys := tuple(key for key in self._not_found.list_keys(self.entries) if key[0] in unlisted)):
+            self.coverage = self.coverage.merge(Coverage(not_found=keys))
 
     def _drops_restart_policies(self, kube_version: str | None) -> bool:
         try:
@@ -684,6 +694,7 @@ class Reader:
         return True
 
     def _keep_event(self, item: Item) -> None:
+        self._not_found.add_event(item.value)
         event = events.normalize_event(item.value)
         if event is None:
             self.report.ignore("Event", kinds.why_ignored("v1", "Event"))

@@ -8,6 +8,9 @@ from scheduler.engine.cluster.state import object_key
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, get_kind
 
+STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "StorageClass")
+REFERENCED_KINDS = (*STORAGE_KINDS, "ResourceClaim", "ResourceClaimTemplate", "DeviceClass")
+"""The kinds of the objects that a filter looks up by name."""
 _SERVER_UID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _IN_EVERY_LIST = {"Namespace": ("default", "kube-system"), "ServiceAccount": ("default",)}
 
@@ -36,15 +39,20 @@ class Listing(NamedTuple):
         is_new = not is_from_server(self.objects.get("Namespace", {}).get(namespace))
         return bool(namespaces) and is_new and self.is_listed("Namespace")
 
+    def is_missing(self, kind: str, namespace: str, name: str) -> bool:
+        """Return whether the object is known not to exist: by the cluster's report, an edit or a whole list."""
+        if object_key(kind, namespace, name) in self.objects.get(kind, {}):
+            return False
+        key = kind, namespace, name
+        return key in self.coverage.not_found or key in self.coverage.deleted or self.is_listed(kind, namespace)
+
     def is_omitted(self, kind: str, namespace: str, name: str) -> bool:
         """Return whether the input lacks an object that the cluster may have.
 
         Someone who wrote some objects of a kind by hand is taken to have written them all.
         """
         given = self.objects.get(kind, {})
-        if object_key(kind, namespace, name) in given:
-            return False
-        if (kind, namespace, name) in self.coverage.deleted or self.is_listed(kind, namespace):
+        if object_key(kind, namespace, name) in given or self.is_missing(kind, namespace, name):
             return False
         return not given or any(map(is_from_server, given.values()))
 

@@ -26,9 +26,7 @@ def is_omitted(state: SimulationState, kind: str, namespace: str, name: str) -> 
 
 def is_missing(state: SimulationState, kind: str, namespace: str, name: str) -> bool:
     """Return whether the object is known not to exist."""
-    if state.cluster.get(kind, namespace, name):
-        return False
-    return (kind, namespace, name) in state.settings.get_coverage().deleted or is_listed(state, kind, namespace)
+    return Listing(state.cluster.objects, state.settings.get_coverage()).is_missing(kind, namespace, name)
 
 
 def is_known(state: SimulationState, kind: str) -> bool:
@@ -41,9 +39,14 @@ def is_hand_written(state: SimulationState) -> bool:
     return not state.settings.get_coverage().lists and not is_from_server(next(iter(state.objects("Node")), None))
 
 
+def omits_kind(state: SimulationState, kind: str) -> bool:
+    """Return whether the state has no object of the kind, although the cluster may have some."""
+    return not any(state.objects(kind)) and not is_known(state, kind)
+
+
 def omits_nodes(state: SimulationState) -> bool:
     """Return whether the state has no node, although the cluster may have some."""
-    return not any(state.objects("Node")) and not is_known(state, "Node")
+    return omits_kind(state, "Node")
 
 
 def omits_pods(state: SimulationState, namespace: str) -> bool:

@@ -12,7 +12,7 @@ from scheduler.engine.objects import KINDS
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import STORED_KINDS, select_kinds
 from scheduler.engine.settings import Settings
-from scheduler.manifests.anonymize.names import Names
+from scheduler.manifests.anonymize.names import Names, sort_of
 from scheduler.manifests.anonymize.node_groups import EVENTS_DROPPED, anonymise_autoscaling, match_node_groups
 from scheduler.manifests.anonymize.objects import Anonymiser
 from scheduler.manifests.reading import PROGRESS_EVERY, Reader
@@ -34,6 +34,7 @@ def anonymise_objects(reader: Reader, names: Names | None = None) -> Names:
 
     Object names are also removed from the errors in the reader's report.
     """
+    not_found = reader.coverage.not_found
     reader.coverage = anonymise_coverage(reader.coverage, {key[0] for key in reader.entries})
     groups, has_events = match_node_groups(reader)
     reader.coverage = reader.coverage.add_notices([EVENTS_DROPPED] if has_events else [])
@@ -50,6 +51,11 @@ def anonymise_objects(reader: Reader, names: Names | None = None) -> Names:
         anonymiser.devices.see(manifest)
     anonymise_autoscaling(reader, groups, names)
     reader.rewrite("Anonymising objects", anonymiser.manifest)
+    renamed = tuple(
+        (kind, namespace and names.name("namespace", namespace), names.name(sort_of(kind), name))
+        for kind, namespace, name in not_found
+    )
+    reader.coverage = reader.coverage.merge(Coverage(not_found=renamed))
     reader.unknown = UnknownFields()
     reader.report.faults.withhold(WITHHELD)
     reader.report.notes.append(NOTE)

@@ -2,19 +2,17 @@
 
 from msgspec.structs import replace
 
-from scheduler.engine.cluster.listing import Listing, is_from_server
+from scheduler.engine.cluster.listing import REFERENCED_KINDS, Listing, is_from_server
+from scheduler.engine.cluster.listing import STORAGE_KINDS as STORAGE_KINDS
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework.failures import Party
 from scheduler.engine.volumes.claims import claim_name
-
-STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "StorageClass")
-_REFERENCED_KINDS = (*STORAGE_KINDS, "ResourceClaim", "ResourceClaimTemplate", "DeviceClass")
 
 
 def is_omitted_party(cycle: Cycle, party: Party) -> bool:
     """Return whether a plugin has found an object missing that the cluster may have."""
     kind, _, name = party.key
-    if party.role != "missing" or kind not in _REFERENCED_KINDS or cycle.settings is None:
+    if party.role != "missing" or kind not in REFERENCED_KINDS or cycle.settings is None:
         return False
     if not name and not is_from_server(cycle.pod.pod):  # a manifest that needs some volume should bring one
         return False
