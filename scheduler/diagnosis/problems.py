@@ -26,6 +26,7 @@ from scheduler.analysis.withdrawn_pods import restore_withdrawn_pod
 from scheduler.analysis.workloads import (
     WORKLOAD_KINDS,
     WorkloadSummary,
+    build_sample_pod,
     find_top_owner,
     list_pending_pods,
     reports_failure,
@@ -40,7 +41,9 @@ from scheduler.diagnosis.races import adopt_later_cause, foresee_node, has_waite
 from scheduler.diagnosis.short_gangs import ShortGangs
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
+from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pod_status import is_from_cluster
@@ -262,8 +265,8 @@ class ProblemFinder:
     def _list_rows(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> list[Problem]:
         rows = list(self._diagnose_workload(summary, expanded))
         if expanded and summary.omitted:
-            return [row for row in rows if _holds_for_omitted(row.diagnosis)]
-        if expanded is None or summary.has_status:
+            rows = [row for row in rows if _holds_for_omitted(row.diagnosis)]
+        if expanded is None or (summary.has_status and not _is_ready_by_status(summary)):
             return rows
         is_known = all(row.diagnosis.outcome is not Outcome.UNKNOWN for row in rows)
         return [replace(row, is_unapplied=True, fitting=expanded.scheduled if is_known else None) for row in rows]
@@ -375,17 +378,37 @@ class ProblemFinder:
 
 
 def _needs_pods(simulation: Simulation, summary: WorkloadSummary) -> bool:
-    """Return whether to create a workload's pods. Omitted ones can only tell why its status is short."""
-    is_ready = summary.ready >= max(summary.needed, summary.omitted)
-    if summary.omitted and (is_ready or omits_nodes(simulation)):
+    """Return whether to create a workload's pods. Omitted ones can only tell why its status is short, or outdated."""
+    if (summary.omitted and omits_nodes(simulation)) or not is_expandable(simulation, summary):
         return False
-    return is_expandable(simulation, summary)
+    return not _is_ready_by_status(summary) or any(_fits_no_empty_node(simulation, key) for key in summary.members)
+
+
+def _is_ready_by_status(summary: WorkloadSummary) -> bool:
+    """Return whether its omitted pods are all ready. They may be of an earlier template than the input's."""
+    return summary.omitted > 0 and summary.ready >= max(summary.needed, summary.omitted)
+
+
+def _fits_no_empty_node(simulation: Simulation, key: ObjectKey) -> bool:
+    """Return whether a pod of the workload's template is refused for more than other pods, or a node's health."""
+    workload = simulation.cluster.get(*key)
+    is_wanted = isinstance(workload, Workload) and workload.spec.replicas != 0
+    if not is_wanted or (pod := build_sample_pod(simulation, key)) is None:
+        return False
+    cycle = simulation.new_cycle(pod, all_nodes=True).run_filters()
+    if len(cycle.feasible) or (conflict := find_conflict(cycle)) is None or conflict.is_crowding:
+        return False
+    reason = conflict.blocker.reason
+    is_passing = reason.code is ReasonCode.NODE_UNSCHEDULABLE or "node.kubernetes.io/" in reason.params.get("taint", "")
+    return not is_passing and _is_own_obstacle(conflict)
 
 
 def _holds_for_omitted(diagnosis: Diagnosis) -> bool:
     """Return whether a created pod fits nowhere, and not for lack of what the input omits, such as other pods."""
-    if not diagnosis.is_confirmed or (conflict := diagnosis.conflict) is None:
-        return False
+    return diagnosis.is_confirmed and diagnosis.conflict is not None and _is_own_obstacle(diagnosis.conflict)
+
+
+def _is_own_obstacle(conflict: Conflict) -> bool:
     needs_pod = any(party.role == "missing" and party.key[0] == "Pod" for party in conflict.blocker.parties)
     needs_storage = conflict.blocker.plugin.startswith("Volume")  # its claims may have been created anew
     return not (needs_pod or needs_storage) and conflict.omitted is None
