@@ -12,6 +12,7 @@ from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.commands import RecordFailure
 from scheduler.engine.controllers.writing import read_status_count
+from scheduler.engine.framework.reasons import Reason, decode_fit_error, list_reasons
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, PodStatus, Workload, kind_of
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
 from scheduler.engine.objects.events import Event, InvolvedObject
@@ -49,6 +50,13 @@ class Report:
     @property
     def is_warning(self) -> bool:
         return self.type == "Warning"
+
+    def list_reasons(self) -> list[Reason]:
+        """Return the reasons in a scheduler's message."""
+        return list_reasons(decode_fit_error(self.message))
+
+    def summarize_reasons(self) -> str:
+        return ", ".join(dict.fromkeys(reason.summary for reason in self.list_reasons()))
 
     def build_attempt(self, pod: Pod) -> RecordFailure:
         """Return the command that records this report of a pod's scheduler as a failed cycle."""

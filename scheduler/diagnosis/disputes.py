@@ -5,12 +5,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from scheduler.analysis.causes import Progress, Remedy, RootCause, format_key
-from scheduler.analysis.evidence import MINUTE_US, Evidence, quote
-from scheduler.analysis.message_reading import PodMessage, read_message
+from scheduler.analysis.evidence import MINUTE_US, Evidence
 from scheduler.analysis.reported import Report
+from scheduler.diagnosis.omissions import describe_report, list_unread_kinds, trace_reported_reasons
 from scheduler.diagnosis.pending import trace_report
 from scheduler.engine.formatting import age, count, join_sentences, join_words, list_names
 from scheduler.engine.framework.reasons import FitError, Reason, ReasonCode, decode_fit_error
+from scheduler.engine.framework.reasons import list_reasons as list_reasons
 from scheduler.engine.objects import Pod
 from scheduler.engine.values.requests import pod_requests
 
@@ -20,10 +21,6 @@ _RETIRED_REASON = re.compile(  # of built-in predicates, before taints replaced 
     r"Node(?:NotReady|Unschedulable|OutOfDisk|Under\w+Pressure)"
 )
 _ASK_FOR_CONFIGURATION = "If the scheduler has its own configuration, pass it with --config or under Profiles."
-
-
-def list_reasons(error: FitError) -> list[Reason]:
-    return [error.pod_reason] if error.pod_reason else [reason for reason, _ in error.reasons]
 
 
 def _classify_reasons(reasons: Iterable[Reason]) -> set[tuple[ReasonCode, str]]:
@@ -58,8 +55,7 @@ def has_foreign_reason(error: FitError) -> bool:
 def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str) -> RootCause:
     """Return the cause that a contradicting message gives. `difference` says what the simulation found, and why."""
     error, owner = decode_fit_error(report.message), format_key(evidence.find_owner(pod))
-    reading, retry = read_message(PodMessage(report.message)), describe_retry(evidence, report)
-    message = f"The scheduler reports: {reading.cause}" if error.reasons else f"The scheduler reports {quote(report)}"
+    message, retry = describe_report(report), describe_retry(evidence, report)
     is_foreign = has_foreign_reason(error)
     cause = trace_report(evidence, pod, None, join_sentences(message, difference), "")
     cause = replace(cause, source="reported", title=f"{owner} is Pending for a reason that the simulation lacks")
@@ -80,7 +76,7 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
             cause, code="extender", subject=("Scheduler", "", pod.spec.scheduler_name or "default-scheduler")
         )
         title = "An extender or a plugin that is not simulated refuses pods"
-        return replace(cause, text=message, title=title, advice=f"{step} {retry}", variant=reading.cause)
+        return replace(cause, text=message, title=title, advice=f"{step} {retry}", variant=message)
     if sign := _find_stale_cache(report, error):
         remedy = Remedy("Restart kube-scheduler, which rebuilds its cache. If this recurs, install its latest patch")
         return replace(
@@ -94,6 +90,8 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
             remedies=(remedy,),
             progress=Progress.STUCK,
         )
+    if kinds := list_unread_kinds(evidence, list_reasons(error)):
+        return trace_reported_reasons(evidence, pod, report, kinds)
     if may_lack_system_pods(evidence, error):
         return replace(cause, advice=f"Add the pods of all namespaces to the input. {retry}")
     step = "If the report stays, read the scheduler's log." if evidence.state.configuration else _ASK_FOR_CONFIGURATION

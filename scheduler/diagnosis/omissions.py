@@ -1,32 +1,78 @@
-"""Finds a Pending pod's cause when the input omits an object that it needs."""
+"""Finds a Pending pod's cause when the input omits an object that it needs.
 
+The cluster's own report comes first, then the simulation, and the omission last.
+"""
+
+from collections.abc import Sequence
 from dataclasses import replace
 
 from scheduler.analysis.causes import Progress, RootCause, format_key
-from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us
+from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us, quote
+from scheduler.analysis.message_reading import PodMessage, read_message
 from scheduler.analysis.reported import Report
-from scheduler.diagnosis.disputes import list_reasons
 from scheduler.diagnosis.pending import trace_report
-from scheduler.engine.explain.pending.conflict import Conflict
-from scheduler.engine.framework.reasons import decode_fit_error
+from scheduler.engine.explain.pending.conflict import Conflict, describe_omission
+from scheduler.engine.formatting import join_sentences, join_words
+from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_fit_error
 from scheduler.engine.objects import Pod
+from scheduler.engine.state.listing import omits_kind
+
+_CLAIM, _VOLUME, _CLASS = "PersistentVolumeClaim", "PersistentVolume", "StorageClass"
+_READ_KINDS = {
+    ReasonCode.VOLUME_LIMIT: (_CLAIM, _VOLUME, _CLASS, "CSINode"),
+    ReasonCode.CSI_DRIVER_MISSING: (_CLAIM, _VOLUME, _CLASS, "CSINode", "CSIDriver"),
+    ReasonCode.VOLUME_NODE_AFFINITY: (_CLAIM, _VOLUME),
+    ReasonCode.VOLUME_ZONE: (_CLAIM, _VOLUME),
+    ReasonCode.NO_VOLUME: (_CLAIM, _VOLUME, _CLASS),
+    ReasonCode.UNBOUND_CLAIM: (_CLAIM, _VOLUME, _CLASS),
+    ReasonCode.INSUFFICIENT_STORAGE: (_CLAIM, _CLASS, "CSIDriver", "CSIStorageCapacity"),
+}
+"""The kinds that a filter reads before it gives each reason."""
 
 
 def trace_omission(evidence: Evidence, pod: Pod, conflict: Conflict, failure: Report | None) -> RootCause:
     """Return the cause for a conflict about an `omitted` object. No fix can be tried without that object."""
     assert conflict.omitted is not None
-    kind = conflict.omitted[0]
-    advice = f"Add the {kind} objects to the input."
-    owner = format_key(evidence.find_owner(pod))
-    cause = trace_report(evidence, pod, failure, conflict.text, advice)
-    if failure and conflict.rest and _is_reported(conflict.rest, failure):
+    owner, reasons = format_key(evidence.find_owner(pod)), failure.list_reasons() if failure else []
+    kinds = list(dict.fromkeys([conflict.omitted[0], *list_unread_kinds(evidence, reasons)]))
+    cause = trace_report(evidence, pod, failure, conflict.text, _ask_for(kinds))
+    if conflict.rest and _is_reported(conflict.rest, reasons):
         return replace(cause, title=f"{owner} cannot be scheduled: {conflict.rest.summary}", progress=Progress.STUCK)
-    awaits_binding = failure is not None and "unbound immediate" in failure.message
-    if awaits_binding and evidence.is_recent(get_created_us(pod), REACTION_US):
-        cause = replace(cause, progress=Progress.WAITING)
-    return replace(cause, title=f"{owner} is Pending, and {conflict.summary}")
+    if not (failure and reasons):
+        return replace(cause, title=f"{owner} is Pending, and {conflict.summary}")
+    cause = trace_reported_reasons(evidence, pod, failure, kinds, describe_omission(conflict.omitted))
+    is_waiting = reasons[0].code is ReasonCode.UNBOUND_CLAIM and evidence.is_recent(get_created_us(pod), REACTION_US)
+    return replace(cause, progress=Progress.WAITING) if is_waiting else cause
 
 
-def _is_reported(conflict: Conflict, failure: Report) -> bool:
-    reported = {(reason.code, reason.resource) for reason in list_reasons(decode_fit_error(failure.message))}
-    return (conflict.blocker.reason.code, conflict.blocker.reason.resource) in reported
+def trace_reported_reasons(
+    evidence: Evidence, pod: Pod, failure: Report, kinds: Sequence[str], omission: str = ""
+) -> RootCause:
+    """Return the cause that the scheduler reports, which the simulation cannot repeat without objects of `kinds`."""
+    cause = trace_report(evidence, pod, None, join_sentences(describe_report(failure), omission), _ask_for(kinds))
+    title = f"{format_key(cause.subject)} cannot be scheduled"
+    if all(reason.code is not ReasonCode.OTHER for reason in failure.list_reasons()):  # else it may be of any length
+        title += f": {failure.summarize_reasons()}"
+    return replace(cause, title=title, source="reported")
+
+
+def describe_report(report: Report) -> str:
+    """Return what a scheduler's message says, in plain words if it counts nodes."""
+    if decode_fit_error(report.message).reasons:
+        return f"The scheduler reports: {read_message(PodMessage(report.message)).cause}"
+    return f"The scheduler reports {quote(report)}"
+
+
+def list_unread_kinds(evidence: Evidence, reasons: Sequence[Reason]) -> list[str]:
+    """Return the kinds that the input omits, and without which no simulation gives these reasons."""
+    kinds = dict.fromkeys(kind for reason in reasons for kind in _READ_KINDS.get(reason.code, ()))
+    return [kind for kind in kinds if omits_kind(evidence.state, kind)]
+
+
+def _ask_for(kinds: Sequence[str]) -> str:
+    return f"Add the {join_words(kinds)} objects to the input."
+
+
+def _is_reported(conflict: Conflict, reasons: Sequence[Reason]) -> bool:
+    own = conflict.blocker.reason
+    return any((reason.code, reason.resource) == (own.code, own.resource) for reason in reasons)

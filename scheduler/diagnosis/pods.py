@@ -199,8 +199,13 @@ class Diagnosis:
     @property
     def overrides_simulation(self) -> bool:
         """Whether pages should lead with this diagnosis, because the simulated cycle's result alone would mislead."""
-        differs = bool(self.disagreement) or self.depends_on_others or self.awaits_gang
+        differs = bool(self.disagreement) or self.depends_on_others or self.awaits_gang or self._rests_on_report
         return differs or self.outcome in _NOT_SHOWN_BY_CYCLE
+
+    @property
+    def _rests_on_report(self) -> bool:
+        """Whether only the scheduler's message gives the reason, because the input omits what the filter reads."""
+        return bool(self.omitted_kind and self.reported and self.cause and self.cause.source == "reported")
 
     @property
     def loses_to_others(self) -> bool:
@@ -224,6 +229,10 @@ class Diagnosis:
             return f"`{pod.key}` stays Pending: its PodGroup cannot start."
         if self.lacks_nodes:
             return f"`{pod.key}` is Pending. The input has no nodes, so nothing was simulated."
+        if self._rests_on_report:
+            reasons = ", ".join(dict.fromkeys(map(_name_reason, self.reported[0].list_reasons())))
+            why = f"The scheduler reports: {reasons}." if reasons else ""
+            return join_sentences(f"`{pod.key}` is Pending.", why, f"Its {self.omitted_kind} is not in the input.")
         if self.outcome is Outcome.UNKNOWN:
             return f"Whether `{pod.key}` can be scheduled is unknown.{reported}"
         if self.depends_on_others and not self.disagreement:
@@ -258,6 +267,15 @@ class Diagnosis:
             "warnings": [strip_markup(one) for one in self.warnings],
             "autoscaling": self.outlook and self.outlook.as_json(),
         }
+
+
+def _name_reason(reason: Reason) -> str:
+    """Return a reported reason without the names in it, which anonymising might not know."""
+    if reason.code is ReasonCode.OTHER:
+        return "a reason that Podium does not know"
+    if reason.params and reason.resource not in ("cpu", "memory"):
+        return f"a problem with a {reason.code.label or 'resource'}"
+    return reason.summary
 
 
 def _describe_cause(cause: RootCause) -> Iterator[tuple[str, str]]:
@@ -439,8 +457,6 @@ class Diagnoser:
             cause = cause or trace_empty_cluster(self.evidence, pod, None)
             return Diagnosis(Outcome.UNKNOWN, reason, root_causes=(cause,), cause=cause, lacks_nodes=True)
         if conflict is None or conflict.omitted is None:
-            return None
-        if failure and f'"{conflict.omitted[2]}" not found' in failure.message:  # the cluster lacks it too
             return None
         cause = replace(trace_omission(self.evidence, pod, conflict, failure), since_us=get_created_us(pod))
         found = replace(found, omitted_kind=conflict.omitted[0], warnings=())
@@ -679,8 +695,7 @@ class Diagnoser:
 
 
 def _summarize_report(failure: Report) -> str:
-    reasons = list_reasons(decode_fit_error(failure.message))
-    summary = ", ".join(dict.fromkeys(reason.summary for reason in reasons))
+    summary = failure.summarize_reasons()
     return f"Reported {failure.reason}" + (f": {summary}" if summary else "")
 
 

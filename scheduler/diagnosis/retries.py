@@ -11,7 +11,7 @@ from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.analysis.evidence import REACTION_US, Evidence, find_condition, get_created_us
 from scheduler.analysis.own_schedulers import get_scheduler_name
 from scheduler.analysis.reported import Report, find_binding_us
-from scheduler.diagnosis.disputes import has_foreign_reason, list_reasons
+from scheduler.diagnosis.disputes import has_foreign_reason
 from scheduler.diagnosis.disruptions import list_preemptions
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.pending.conflict import Conflict
@@ -108,7 +108,7 @@ def is_report_outdated(evidence: Evidence, pod: Pod, report: Report, conflict: C
 
 
 def _blames(report: Report, plugins: Collection[str]) -> bool:
-    return any(reason.code.plugin in plugins for reason in list_reasons(decode_fit_error(report.message)))
+    return any(reason.code.plugin in plugins for reason in report.list_reasons())
 
 
 def has_recent_change(evidence: Evidence, pods: Collection[Pod]) -> bool:

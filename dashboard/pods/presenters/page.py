@@ -210,7 +210,7 @@ def build_pod_page(
             sentence = f"`{pod.key}` is unschedulable. {diagnosis.simulated}"
             stands, current_fit = stands._replace(sentence=sentence, sign="cross"), current_fit._replace(lead=sentence)
     decision = chosen.decision if chosen is not None else None
-    if decision is not None and is_unsupported(decision.message):
+    if decision is not None and (is_unsupported(decision.message) or (diagnosis and diagnosis.omitted_kind)):
         decision = None
     messages = (
         format_messages(decision, has_version=has_version)

@@ -328,3 +328,7 @@ def strip_deallocation_note(message: str) -> str:
     nothing.
     """
     return re.sub(f" ({'|'.join(NO_DEALLOCATION)})(,|$)", "", message)
+
+
+def list_reasons(error: FitError) -> list[Reason]:
+    return [error.pod_reason] if error.pod_reason else [reason for reason, _ in error.reasons]

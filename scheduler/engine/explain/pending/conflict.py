@@ -150,7 +150,7 @@ def find_conflict(cycle: Cycle, lost: Collection[str] = (), *, subject: str = "I
     if conflict is None or (omitted := _find_omitted(cycle, conflict.blocker.parties)) is None:
         return conflict
     parties = tuple(
-        replace(party, text=_describe_omission(party.key)) if is_omitted_party(cycle, party) else party
+        replace(party, text=describe_omission(party.key)) if is_omitted_party(cycle, party) else party
         for party in conflict.blocker.parties
     )
     rest = find_conflict(filter_without_claims(cycle), lost, subject=subject) if omitted[0] in STORAGE_KINDS else None
@@ -158,7 +158,7 @@ def find_conflict(cycle: Cycle, lost: Collection[str] = (), *, subject: str = "I
         conflict,
         constraints=(replace(conflict.blocker, parties=parties), *conflict.constraints[1:]),
         summary=_summarize_omission(omitted),
-        text=join_sentences(rest.text if rest else "", _describe_omission(omitted, subject)),
+        text=join_sentences(rest.text if rest else "", describe_omission(omitted, subject)),
         omitted=omitted,
         rest=rest,
     )
@@ -175,7 +175,7 @@ def _summarize_omission(key: ObjectKey) -> str:
     return f"{kind} {name} is not in the input" if name else f"{kind} objects are not in the input"
 
 
-def _describe_omission(key: ObjectKey, subject: str = "It") -> str:
+def describe_omission(key: ObjectKey, subject: str = "It") -> str:
     if not key[2]:
         return f"{subject} needs a {key[0]}, and the input has none."
     return f"{subject} needs {name_object(key)}, which is not in the input."
