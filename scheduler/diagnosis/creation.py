@@ -81,7 +81,7 @@ def trace_missing(
         return trace_suspension(evidence, summary)
     if obstacle and obstacle.code == "invalid":
         title, text = f"{format_key(summary.key)} is invalid", f"{obstacle.message.removesuffix('.')}."
-        advice = "Correct its manifest. `podium plan` lists every error."
+        advice = "`podium plan` lists every error in its manifest."
         return RootCause(text, advice, code="pods-missing", subject=summary.key, title=title, source="simulated")
     if taken := _trace_taken_name(evidence, summary) or _trace_reused_name(evidence, summary):
         return taken
