@@ -17,7 +17,7 @@ NOT_CHECKED = "not-checked"
 REDACTED_CODE = "redacted"
 MISSPELT_KIND = "misspelt-kind"
 
-_UNUSED_CONFIGURATION, _FALLBACK = "configuration-unused", " Using the default profile instead"
+_UNUSED_CONFIGURATION = "configuration-unused"
 _COMPLETE = ("read", "not-served")
 _LIST_MESSAGES: dict[ListStatus, str] = {
     "not-served": "The API server does not serve these resources as v1 (404). Results may differ without them.",
@@ -45,6 +45,7 @@ class Notice:
     objects: tuple[str, ...] = ()
     code: str = ""
     is_omission: bool = False
+    reason: str = ""  # why a scheduler configuration is not used. Up to 0.7.0, only `message` had that
 
     @property
     def is_gap(self) -> bool:
@@ -75,8 +76,8 @@ def build_omission(code: str, message: str) -> Notice:
 def build_fallback(reason: str, invalid_profiles: Iterable[str] = ()) -> Notice:
     """Return the warning for a scheduler configuration that is not used."""
     names = tuple(invalid_profiles)
-    message = f"{reason}{_FALLBACK}{' of its own' if names else ''}."
-    return Notice(message, len(names), names, _UNUSED_CONFIGURATION, is_omission=True)
+    message = f"{reason} Using the default profile instead{' of its own' if names else ''}."
+    return Notice(message, len(names), names, _UNUSED_CONFIGURATION, is_omission=True, reason=reason)
 
 
 def describe_unchecked(kinds: Iterable[Kind], reason: str) -> list[Notice]:
@@ -180,14 +181,12 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def describe_unused_configuration(self) -> str:
         """Return why the input's scheduler configuration is not used, or ""."""
-        unused = (str(notice) for notice in self.notices if notice.code == _UNUSED_CONFIGURATION)
-        return next(unused, "").partition(_FALLBACK)[0]
+        return next((one.reason or one.message for one in self.notices if one.code == _UNUSED_CONFIGURATION), "")
 
     def find_profile_error(self, scheduler_name: str) -> str:
         """Return the error of the input's scheduler configuration that has this profile, or ""."""
         unused = (notice for notice in self.notices if notice.code == _UNUSED_CONFIGURATION)
-        messages = (notice.message for notice in unused if scheduler_name in notice.objects)
-        return next(messages, "").rpartition(_FALLBACK)[0]
+        return next((notice.reason or notice.message for notice in unused if scheduler_name in notice.objects), "")
 
     def is_complete(self, kind: Kind) -> bool:
         """Return whether the input is known to hold every object of this kind."""
