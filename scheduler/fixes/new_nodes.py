@@ -87,7 +87,8 @@ def _differs(cycle: Cycle, rows: Int64Array, row: int) -> np.ndarray[tuple[int],
 def _added(cycle: Cycle, row: int, nodes: int) -> Fix:
     node = cycle.snapshot.columns.nodes[row]
     clones = tuple(clone_node(cycle, node, number=number) for number in range(1, nodes + 1))
-    return add_nodes("add-node", f"{describe_model(cycle, node)} ({_describe_node(cycle, row)})", clones, nodes - 1)
+    model = describe_model(cycle, node)
+    return add_nodes("add-node", f"{model} ({_describe_node(cycle, row)})", clones, nodes - 1, short_node=model)
 
 
 def _describe_node(cycle: Cycle, row: int) -> str:

@@ -37,6 +37,12 @@ class Breach(NamedTuple):
     text: str
 
 
+class ApartText(str):
+    """The text of a breach of pod affinity. `selector` is that of the pods that are no longer near."""
+
+    selector = ""
+
+
 def find_breaches(
     before: Simulation, after: Simulation, placed: Iterable[Pod], subject: Pod | None = None
 ) -> list[Breach]:
@@ -202,7 +208,9 @@ class _Replicas:
                 domains = {domain for domain, _ in count_by_domain(self._after, self._new, term.key).most_common(1)}
             if apart := sum(find_domain(self._after, pod, term.key) not in domains for pod in self._new):
                 verb = "runs" if apart == 1 else "run"
-                yield f"{self._name_pods(apart)} then {verb} without a nearby pod with `{term.selector}`."
+                text = ApartText(f"{self._name_pods(apart)} then {verb} without a nearby pod with `{term.selector}`.")
+                text.selector = str(term.selector)
+                yield text
 
     def _check_subset(self) -> Iterator[str]:
         composite = find_composite(self._after, find_workload(self._after, self._changed)) if self._subset else None

@@ -17,6 +17,7 @@ from scheduler.engine.explain.pending.failures import find_failures, union_rows
 from scheduler.engine.framework.fixes.change import Aim, Candidate, Clone, Effort, Fix, Patch, Put, add_nodes
 from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.fixes.manifests import name_node_copy
+from scheduler.engine.framework.fixes.node_models import describe_model
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.plugins.node_resources_fit.fixes import suggest_requests
@@ -199,18 +200,19 @@ def _add_more_nodes(cycle: Cycle, fix: Fix, model: Clone, nodes: int) -> Iterato
     if nodes > MAX_NEW_NODES:
         return
     clones = tuple(replace(model, name=name_node_copy(cycle, model.key[2], number + 1)) for number in range(nodes))
-    larger = add_nodes(fix.kind, fix.new_node, clones, fix.size + nodes - len(fix.edits), fix.note)
-    larger = replace(larger, settles=fix.settles, effort=fix.effort)
     keys = {term.key for term in get_valid_terms(cycle.pod).required_anti}
     keys |= {rule.topology_key for rule in cycle.pod.pod.spec.topology_spread_constraints or () if rule.min_domains}
-    is_one_per_domain = fix.kind == "add-domain" and model.puts[-1].path[-1] in keys
-    yield _separate_domains(larger, clones) if is_one_per_domain else larger
+    new_node, note = fix.new_node, fix.note
+    if fix.kind == "add-domain" and (key := model.puts[-1].path[-1]) in keys:
+        like = describe_model(cycle, cycle.snapshot.columns.nodes[cycle.snapshot.row_of[model.key[2]]])
+        new_node, note, clones = f"{like}, each in another domain of `{key}`", "", _separate_domains(clones)
+    larger = add_nodes(fix.kind, new_node, clones, fix.size + nodes - len(fix.edits), note, short_node=fix.short_node)
+    yield replace(larger, settles=fix.settles, effort=fix.effort)
 
 
-def _separate_domains(fix: Fix, clones: tuple[Clone, ...]) -> Fix:
-    """Return a fix that adds nodes in a new domain, with a domain of its own for each."""
+def _separate_domains(clones: tuple[Clone, ...]) -> tuple[Clone, ...]:
+    """Return the nodes of one new domain, with a domain of its own for each."""
     first, *others = clones
     *puts, label = first.puts
     values = (f"{label.value}-{number}" for number in count(2))
-    moved = (replace(clone, puts=(*puts, Put(label.path, next(values)))) for clone in others)
-    return replace(fix, edits=(first, *moved), title=fix.title.replace(" in another", ", each in another"), note="")
+    return first, *(replace(clone, puts=(*puts, Put(label.path, next(values)))) for clone in others)

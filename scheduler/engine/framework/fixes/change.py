@@ -130,6 +130,7 @@ class Fix(msgspec.Struct, frozen=True):
     aim: Aim = Aim.REMEDY
     short_title: str = ""
     is_conditional: bool = False
+    short_node: str = ""  # `new_node` in the short title
 
     @property
     def id(self) -> str:
@@ -146,15 +147,16 @@ def get_aim(fix: Fix) -> Aim:
     return Aim.CAUSE if fix.effort == Effort.SLIP else fix.aim
 
 
-def add_nodes(kind: str, new_node: str, clones: tuple[Clone, ...], size: float = 0.0, note: str = "") -> Fix:
+def add_nodes(
+    kind: str, new_node: str, clones: tuple[Clone, ...], size: float = 0.0, note: str = "", *, short_node: str = ""
+) -> Fix:
     """Return a fix that adds nodes. `new_node` describes them, as in "like `node-1` (8 cpu)".
 
-    Its short title omits the details in parentheses.
+    `short_node` does so without the details, for the short title.
     """
-    number = "one node" if len(clones) == 1 else f"**{len(clones)}** nodes"
-    title = f"Add {number} {new_node}"
-    short = title.rpartition(" (")[0] if title.endswith(")") else ""
-    return Fix(kind, title, clones, Effort.GROW, size, note=note, new_node=new_node, short_title=short)
+    lead = "Add one node" if len(clones) == 1 else f"Add **{len(clones)}** nodes"
+    fix = Fix(kind, f"{lead} {new_node}", clones, Effort.GROW, size, note=note, new_node=new_node)
+    return msgspec.structs.replace(fix, short_title=short_node and f"{lead} {short_node}", short_node=short_node)
 
 
 def pod_patch(pod: Pod, *puts: Put) -> tuple[Patch, ...]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 import numpy as np
 
@@ -42,7 +43,7 @@ def list_constraints(cycle: CycleContext, added: NodeSelector | None) -> Iterato
             rejected, text = ~requirement_matches(nodes, requirement), format_requirement(requirement)
             explained |= rejected & (requirements is shared)
             distances, summary = rejected * Distance.NOT_SELECTED, describe_mismatch(requirement)
-            yield _build(f"{field} {text}", f"`{text}`", distances, [requirement], summary)
+            yield _build(f"{field} {text}", f"`{text}`", distances, [requirement], summary, field=field)
     if required.affinity is not None:
         rest = [
             NodeTerm(
@@ -82,16 +83,16 @@ def _build(
     subject: list[Requirement],
     summary: str,
     code: ReasonCode = ReasonCode.NODE_AFFINITY,
+    field: str = "node affinity",
 ) -> Constraint:
     predicates = (f"does not match {text}", f"do not match {text}")
     is_own = code is ReasonCode.NODE_AFFINITY
-    qualifier, explain = (text, _explain) if is_own else ("", None)
+    qualifier, explain = (text, partial(_explain, field)) if is_own else ("", None)
     return Constraint(code.plugin, code.reason, label, distances, predicates, subject, (), qualifier, explain, summary)
 
 
-def _explain(cycle: CycleContext, query: CauseQuery) -> Statement:
+def _explain(field: str, cycle: CycleContext, query: CauseQuery) -> Statement:
     constraint = query.constraint
-    field = "nodeSelector" if constraint.label.startswith("nodeSelector") else "node affinity"
     requires = f"Its {field} requires {constraint.qualifier}"
     if not constraint.rows.all():
         return Statement(f"{requires}, which {query.nodes} {query.inflect('does', 'do')} not match.")
