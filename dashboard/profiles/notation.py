@@ -52,11 +52,12 @@ def _parse_yaml(text: str) -> Any:
     """Parse any YAML value by nesting it under a key, because the size-limited
     manifest parser accepts only mappings.
     """
+    field = YamlField()
+    field.added_lines = 1
     try:
-        return YamlField().to_python(f"value:\n{indent(text, ' ')}")["value"]
+        return field.to_python(f"value:\n{indent(text, ' ')}")["value"]
     except ValidationError as error:
-        message = re.sub(r"^Line (\d+)", lambda line: f"Line {max(1, int(line[1]) - 1)}", error.messages[0])
-        raise Invalid(message) from None
+        raise Invalid(error.messages[0]) from None
 
 
 def _join_items(pattern: str, items: list[dict[str, Any]]) -> str:

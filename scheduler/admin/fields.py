@@ -30,6 +30,8 @@ class YamlField(forms.Field):
 
     widget = forms.Textarea(attrs={"rows": 24, "class": "lines", "spellcheck": "false", "wrap": "off"})
 
+    added_lines = 0  # those that a caller has put before the user's text
+
     def prepare_value(self, value: Any) -> Any:
         return (to_yaml(value) if value else "") if isinstance(value, dict) else value
 
@@ -42,12 +44,15 @@ class YamlField(forms.Field):
         try:
             items = list(read_yaml("manifest", text, LIMITS))
         except FileError as error:
-            raise ValidationError(f"Line {error.fault.line}: {error.fault.message}") from None
+            raise self._locate_error(error.fault.line, error.fault.message) from None
         if len(items) != 1 or not isinstance(items[0].value, dict):
             raise ValidationError("Enter exactly one object.")
         for line, message in items[0].faults:
-            raise ValidationError(f"Line {line}: {message}")
+            raise self._locate_error(line, message)
         return dict(items[0].value)
+
+    def _locate_error(self, line: int, message: str) -> ValidationError:
+        return ValidationError(f"Line {max(1, line - self.added_lines)}: {message}")
 
     def has_changed(self, initial: Any, data: Any) -> bool:
         try:

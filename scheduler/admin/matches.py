@@ -73,7 +73,7 @@ class _Matcher:
                 try:
                     yield replace(self._match_entry(field, field.read_row(at, row, before)), row=at)
                 except _MALFORMED as error:
-                    text = error.messages[0].partition(": ")[2] if isinstance(error, ValidationError) else str(error)
+                    text = error.messages[0] if isinstance(error, ValidationError) else str(error)
                     yield _Match("Incomplete", text, is_warning=True, row=at)
 
     @cached_property

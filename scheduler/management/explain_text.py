@@ -67,8 +67,8 @@ def format_explanation(
         title = "" if cause.has(Trait.CONFLICT) else f"{cause.title}."  # that would be another pod's conflict
         lead = format_sentences([join_sentences(f"{pod.key} is Pending.", title)], "")
         reason = cause.detail
-        result = _describe_result(explained).partition(". ")[2] if is_simulated else ""
-        simulation = skipped if result and result in format_plain(cause.text) else simulation
+        if explained.conflict and explained.conflict.text in cause.text and not _has_victims(explained):
+            simulation = skipped
         details = [*simulation, *_list_details(diagnosis, cause, simulated=False, said=simulation)]
     else:
         lead, details = simulation, _list_details(diagnosis, None, simulated=False) if diagnosis else []
@@ -95,6 +95,10 @@ def format_explanation(
         is_repeated = concise and diagnosis and any(report.message == message for report in diagnosis.reported)
         lines += ["", "The simulation gives the reported message." if is_repeated else f"Scheduler message: {message}"]
     return [*lines, *_search(cycle), *_reasons(cycle), *_preemption(cycle), *format_scores(cycle), *steps]
+
+
+def _has_victims(explained: Explained) -> bool:
+    return bool(explained.cycle and explained.cycle.decision and explained.cycle.decision.victims)
 
 
 def _find_outside_cause(explained: Explained) -> RootCause | None:

@@ -60,7 +60,6 @@ from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import NO_NODES, drop_unfounded_notices, notices
 
-_SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
 _MAX_CONFIGURATION_ERRORS = 20
 _PATH = re.compile(rf"{_FIELD}: |decoding \.{_FIELD}: |strict decoding error: unknown field \"{_FIELD}\"")
@@ -114,6 +113,7 @@ class Input:
     load_provenance: Callable[[], Provenance | None] = lambda: None  # of a stored cluster with edits
     load_edit_warnings: Callable[[], list[str]] = list
     load_placement_records: Callable[[], PlacementRecords] = PlacementRecords
+    irrelevant_notes: Collection[str] = ()  # about skipped objects of kinds that are known not to affect scheduling
 
     @property
     def may_hide_pods(self) -> bool:
@@ -130,7 +130,7 @@ class Input:
             for notice in self.notices
             if isinstance(notice, MinorNotice) or notice.code == "unknown-kind"
         }
-        return [note for note in self.notes if note in minor or _is_irrelevant(note)]
+        return [note for note in self.notes if note in minor or note in self.irrelevant_notes]
 
     def find_start_us(self) -> int:
         found = self.manifests
@@ -157,12 +157,6 @@ class Input:
         """Return the state to analyse, and why the API server would refuse the objects that were left out of it."""
         simulation, is_stored = self.stored or self.load_simulation(), self.is_cluster and not self.live
         return simulation, {} if is_stored else initialize_unapplied(simulation, self.list_unapplied())
-
-
-def _is_irrelevant(note: str) -> bool:
-    """Return whether the note is about skipped objects of a kind that is known not to affect scheduling."""
-    found = _SKIPPED.match(note)
-    return found is not None and is_never_stored(found[1])
 
 
 def add_arguments(
@@ -283,7 +277,9 @@ def read(
         has_openyurt = any(why == OPENYURT_NOTE for _, why in reader.report.ignored)
         reason = OPENYURT_NOTE if has_openyurt else "no objects relevant to scheduling found"
         raise Unreadable([f"error: {', '.join(reader.report.files)}: {reason}", *omitted])
-    ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
+    counts = sorted(reader.report.ignored.items())
+    skipped = {f"skipped: {count:,} {kind}: {why}": kind for (kind, why), count in counts}
+    ignored, irrelevant = list(skipped), {note for note, kind in skipped.items() if is_never_stored(kind)}
     if isinstance(filenames, Context):
         ignored = [f"Read context {filenames.name}."]  # the user did not choose the objects that were skipped
     try:
@@ -319,7 +315,7 @@ def read(
             context=context,
             live=filenames,
         )
-    return Input(manifests, configuration, profiles, notes, settings, notices=warnings)
+    return Input(manifests, configuration, profiles, notes, settings, notices=warnings, irrelevant_notes=irrelevant)
 
 
 def _is_live_pod(manifest: Manifest) -> bool:

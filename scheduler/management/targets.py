@@ -44,7 +44,7 @@ def parse_node_name(word: str) -> str:
     return name if name and resource.lower() in _NODE_TYPES else word
 
 
-def parse_target(words: Sequence[str], namespace: str) -> ObjectKey:
+def parse_target(words: Sequence[str], namespace: str, namespace_hint: str = "with -n") -> ObjectKey:
     """Parse a kubectl-style `[TYPE/]NAME` into (kind, namespace, name). Raises `ValueError` with
     a message for the user.
     """
@@ -54,6 +54,7 @@ def parse_target(words: Sequence[str], namespace: str) -> ObjectKey:
     resource, _, group = (types[0] if types else "pod").lower().partition(".")
     if resource not in _KINDS:
         known = ", ".join(_SHORT_NAMES.values())
-        raise ValueError(f'unknown resource type "{types[0]}", expected one of {known}. Give a namespace with -n')
+        hint = f"Give a namespace {namespace_hint}"
+        raise ValueError(f'unknown resource type "{types[0]}", expected one of {known}. {hint}')
     kind = _KINDS[resource]
     return "AdvancedStatefulSet" if kind == "StatefulSet" and "kruise" in group else kind, namespace, name

@@ -552,7 +552,7 @@ class Reader:
             self.warnings.add(message, f"{item.file}:{line}", "notation")
         for problem in item.faults:
             if isinstance(problem, DuplicateKey):
-                example = f"{item.file}:{problem.line}: {problem.message.rpartition(' (')[0]}"
+                example = f"{item.file}:{problem.line}: {problem.message}"
                 self.warnings.add(DUPLICATE_KEY, example, "duplicate-key")
                 if _kind(item) != "ConfigMap":  # unlike kubectl, kube-scheduler refuses duplicate keys
                     self.configuration_errors.append(InputProblem(item.file, *problem).text)

@@ -87,7 +87,7 @@ class ClusterSource:
     def _read_input(self) -> Input:
         given = self._read()
         minor = given.list_minor_notes()
-        notes = [note for note in given.notes if note.startswith("warning: ") and note not in minor]
+        notes = [note for notice in given.notices if (note := f"warning: {notice}") not in minor]
         if self.names:
             notes = [NOTE, *([f"Warnings omitted because they may contain names: {len(notes)}."] if notes else [])]
             given = replace(anonymise_given(given, self.names), namespace="default")

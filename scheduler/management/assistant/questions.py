@@ -90,9 +90,9 @@ def explain(cluster: LoadedCluster, asked: ExplainArguments, progress: Progress)
     It runs kube-scheduler's filters and scores on every node.
     """
     try:
-        key = parse_target([asked.name], asked.namespace or cluster.namespace)
+        key = parse_target([asked.name], asked.namespace or cluster.namespace, "in `namespace`")
     except ValueError as error:
-        raise Invalid(str(error).replace("with -n", "in `namespace`"), "name") from None
+        raise Invalid(str(error), "name") from None
     explainer = Explainer(cluster, "/".join(key[1:])) if key[0] == "Pod" else Explainer(cluster, None, workload=key)
     answer = ExplainAnswer(
         explainer, asked.node, asked.fixes, cluster.context, shows_diffs=False, verbose=asked.verbose

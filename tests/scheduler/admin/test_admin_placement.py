@@ -138,7 +138,7 @@ def test_an_incomplete_form_says_what_its_labels_match(admin_client):
         ("Matches only 1 cordoned node", "", True),
         ("Matches 1 node", taint, True),
         ("Matches 1 node", "the node selector excludes 1", True),
-        ("Incomplete", "node labels: expected zone=a or zone=a,b, got “zone”", True),
+        ("Incomplete", "Row 6: node labels: expected zone=a or zone=a,b, got “zone”", True),
     ]
     assert lines["spread"] == [
         ("The key is on 4 nodes, with 4 values", "the labels match 1 existing pod in default", False),
