@@ -71,6 +71,13 @@ def describe_end(simulation: Simulation, failures: Failures) -> str:
     return join_sentences(describe_blocked_drains(simulation), cut, ending.describe_rest(simulation))
 
 
+def describe_stop(simulation: Simulation, failures: Failures) -> str:
+    """Return `describe_end` for a stored reason, which pages show: it does not list the timers that repeat."""
+    if failures.get_ending(simulation).judge(simulation) is not End.REPEATING:
+        return describe_end(simulation, failures)
+    return join_sentences(describe_blocked_drains(simulation), "The run would only repeat itself from here.")
+
+
 def describe_blocked_drains(simulation: Simulation) -> str:
     drains = simulation.node_timers.drains.blocked
     waiting = sorted(name for name, drain in drains.items() if not drain.failed_uids)

@@ -75,14 +75,19 @@ _NOUNS: dict[_Action, str] = {
     "drain": "the drain of",
     "finish": "the end of",
 }
+_SHORT_NOUNS: dict[_Action, str] = {"reconcile": "reconcile", "retry": "retry", "evict": "eviction", "drain": "drain"}
 
 
-_REPEATING = "Only repeating: "
+class TimerName(str):
+    """A phrase for a timer, such as "a retry of Pod default/web". `noun` is that timer in one word, or ""."""
+
+    noun = ""
 
 
-def omit_repeating(reason: str) -> str:
-    """Return why a run stopped, without the last sentence if that only lists the timers that repeat."""
-    return reason.partition(_REPEATING)[0].rstrip()
+def name_timer(phrase: str, noun: str) -> TimerName:
+    name = TimerName(phrase)
+    name.noun = noun
+    return name
 
 
 class Timer(NamedTuple):
@@ -213,15 +218,17 @@ class Ending:
             remaining.insert(0, f"the scheduling of {count(max(len(state.queue.active), 1), 'pod')}")
         if remaining:
             return f"Still to come: {list_some(remaining)}."
-        return f"{_REPEATING}{list_some(list(map(_name_timer, timers)))}." if timers else ""
+        return f"Only repeating: {list_some(list(map(_name_timer, timers)))}." if timers else ""
 
-    def name_next_timer(self, state: Simulation) -> str:
+    def name_next_timer(self, state: Simulation) -> TimerName:
         """Return a phrase for the timer that is due first, or "" if it is neither watched nor a deadline."""
         timer = min(self.iterate_timers(state), default=None)
         if timer and timer.due_us == state.next_timer_us:
-            return _name_timer(timer)
+            return name_timer(_name_timer(timer), _SHORT_NOUNS.get(timer.action, ""))
         overdue = [key for key, due_us in state.work.deadlines.dump() if due_us <= (state.next_timer_us or 0)]
-        return f"the progress deadline of Deployment {format_name(min(overdue))}" if overdue else ""
+        if not overdue:
+            return TimerName()
+        return name_timer(f"the progress deadline of Deployment {format_name(min(overdue))}", "deadline")
 
     def iterate_timers(self, state: Simulation) -> Iterator[Timer]:
         """Yield the watched timers, first those that are cheap to find, because one finite timer keeps a run going."""

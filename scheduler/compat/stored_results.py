@@ -1,4 +1,4 @@
-"""Recovers from the sentences of a what-if result the facts that 0.7.0 and earlier did not store, and JSON omits."""
+"""Recovers from the sentences of a result the facts that 0.7.0 and earlier did not store, and JSON omits."""
 
 from collections.abc import Iterable
 
@@ -29,3 +29,12 @@ def find_settling(assumptions: Iterable[str]) -> str:
     return next(
         (text for text in assumptions if text.endswith("The result is compared with the cluster after that.")), ""
     )
+
+
+def is_interrupted(cause: str) -> bool:
+    return "No replica runs until the first is." in cause
+
+
+def omit_repeating(reason: str) -> str:
+    """Return why a run stopped, without the last sentence if that only lists the timers that repeat."""
+    return reason.partition("Only repeating: ")[0].rstrip()

@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 
 from scheduler.analysis.autoscaling.review import Launch
+from scheduler.compat.stored_results import is_interrupted
 from scheduler.engine.formatting import count, format_amount, format_name, join_sentences, list_some
 from scheduler.engine.objects import KINDS, ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
@@ -24,7 +25,6 @@ from scheduler.what_if.result import (
     describe_launches,
 )
 
-_RELEASED_GAP = "No replica runs until the first is."
 """How the stored results of earlier releases, which lack `down_seconds`, record time without a replica."""
 
 
@@ -54,7 +54,7 @@ def list_facts(result: Result) -> list[str]:
 
 def get_down_seconds(row: WorkloadResult) -> int | None:
     """Return for how long the workload has no replica before it gets one again, or None."""
-    return row.recovery_seconds if _RELEASED_GAP in row.cause else row.down_seconds
+    return row.recovery_seconds if is_interrupted(row.cause) else row.down_seconds
 
 
 def format_status(row: WorkloadResult) -> str:

@@ -17,7 +17,7 @@ from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswere
 from scheduler.analysis.partial_gangs import discount_gangs, explain_gang
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage, explain_unreadiness
-from scheduler.analysis.settling import End, Failures
+from scheduler.analysis.settling import End, Failures, TimerName, name_timer
 from scheduler.analysis.workloads import (
     WorkloadSummary,
     find_top_owner,
@@ -46,7 +46,7 @@ class RunEnd(NamedTuple):
     standing: str  # says all of it; the other fields have its parts
     is_cut_short: bool
     timer_us: int | None  # how far the clock can still skip
-    timer_name: str  # or "" if it has none
+    timer_name: str  # a `TimerName`, which is "" if it has none
     pending: tuple[ObjectKey, ...] = ()
     stranded: tuple[ObjectKey, ...] = ()  # pods on a node that is down or missing
     short: tuple[ObjectKey, ...] = ()  # workloads that lack ready pods
@@ -170,10 +170,10 @@ def _explain_shortages(state: Simulation, short: list[WorkloadSummary]) -> str:
     return join_causes(subjects, lambda summary: explain_shortage(state, summary)) if short[1:] else ""
 
 
-def _name_flush(state: Simulation) -> str:
+def _name_flush(state: Simulation) -> TimerName:
     since_us = state.queue.unschedulable.oldest_us(UNSCHEDULABLE)
     is_next = since_us is not None and get_leftover_flush_us(state, since_us) == state.next_timer_us
-    return "the periodic retry of Unschedulable pods" if is_next else ""
+    return name_timer("the periodic retry of Unschedulable pods", "retry") if is_next else TimerName()
 
 
 def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:

@@ -174,7 +174,7 @@ def test_run_starts_karpenter_for_a_pod_that_was_not_pending_in_the_snapshot(is_
 def test_run_says_that_it_has_stopped_in_a_loop():
     brief = build_stateful_set(5, 60, annotations={"podium.dev/duration": "100s"})
     cluster = create_cluster([*NODES, brief], controllers=True)
-    assert ask_command("run", cluster.name, "--until", "done").startswith("Only repeating: ")
+    assert ask_command("run", cluster.name, "--until", "done").startswith("The run would only repeat itself")
 
 
 def test_run_reports_a_refused_step(capsys, tmp_path):

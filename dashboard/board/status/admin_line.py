@@ -10,7 +10,6 @@ from dashboard.queue.presenters.cards import PLACES
 from scheduler import store
 from scheduler.admin.moments import get_moment
 from scheduler.admin.navigation import find_current_cluster
-from scheduler.analysis.settling import omit_repeating
 from scheduler.models import Cluster, Event
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
@@ -41,7 +40,7 @@ def render_admin_line(cluster: Cluster, past: Position | None, *, can_write: boo
         "clock": format_clock(now_us, cluster.start_us),
         "queues": {label: sum(counts[place] for place in places) for label, places in _QUEUES.items()},
         "sentence": sentence,
-        "stop_reason": "" if past or is_running else omit_repeating(cluster.wanted_reason),
+        "stop_reason": "" if past or is_running else cluster.wanted_reason,
         "is_running": is_running,
         "can_step": can_write and not hasattr(cluster, "mirror"),
     }

@@ -11,7 +11,6 @@ from dashboard.board.status.wording import choose_headline, choose_saved_headlin
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from scheduler.analysis.caveats import SUPPLY_TYPES
-from scheduler.analysis.settling import omit_repeating
 from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_in_run
@@ -22,8 +21,6 @@ from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Steps, format_wait
 from scheduler.services.purposes import describe_assumptions
 from scheduler.store.visibility import reveal_values
-
-_TIMER_NOUNS = ("retry", "deadline", "eviction", "reconcile", "drain")
 
 
 def present_status(
@@ -56,7 +53,7 @@ def present_status(
     if end:
         _add_end(line, cluster, end)
     elif cluster.wanted_reason and not past:
-        line.details["Run"] = omit_repeating(cluster.wanted_reason)
+        line.details["Run"] = cluster.wanted_reason
     if log.reversal and line.state in ("reversal", "past") and page.kind == "lanes":
         line.details["Undo"] = log.reversal.text
     line.set_headline(choose_headline(Moment(cluster, line, bar, position, steps)))
@@ -110,7 +107,7 @@ def _choose_state(
         return "past"
     if cluster.wanted == Cluster.Wanted.RUNNING:
         return "running"
-    if omit_repeating(cluster.wanted_reason) and not is_done:
+    if cluster.wanted_reason and not is_done:
         return "stopped"
     if log.reversal:
         return "reversal"
@@ -199,10 +196,9 @@ def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
 
 def _add_end(line: StatusLine, cluster: Cluster, end: RunEnd) -> None:
     line.details["Now"] = join_sentences(*end.losses, end.standing)
-    line.details["Run"] = omit_repeating(cluster.wanted_reason)
+    line.details["Run"] = cluster.wanted_reason
     if end.is_cut_short and CUT_SHORT not in line.markers:
         line.markers.append(CUT_SHORT)
     if end.timer_us is not None:
         line.skip, line.timer_name = format_wait(end.timer_us), end.timer_name
-        first_words = end.timer_name.split()[:3]  # later ones name an object
-        line.timer_noun = next((noun for noun in _TIMER_NOUNS if noun in first_words), "next timer")
+        line.timer_noun = getattr(end.timer_name, "noun", "") or "next timer"

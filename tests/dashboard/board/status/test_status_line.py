@@ -128,13 +128,12 @@ def test_what_is_not_simulated_is_named_without_a_marker(cluster, admin_client):
     assert "volcano" in read_text(admin_client.get(PAGES["lanes"]).text, r"<edit-menu(.*?)</edit-menu>")
 
 
-def test_the_line_omits_the_timers_that_only_repeat(cluster, admin_client):
+def test_the_line_and_the_list_say_why_a_run_stopped(cluster, admin_client):
     finish_run(cluster)
-    cluster.wanted_reason = "A drain is blocked. Only repeating: a reconcile of `web`."
+    cluster.wanted_reason = "A drain is blocked."
     cluster.save(update_fields=["wanted_reason"])
     for markup in (load_line(admin_client), admin_client.get("/").text):
         assert "A drain is blocked." in markup
-        assert "Only repeating" not in markup
 
 
 def test_a_reader_sees_the_marker_of_a_forecast_that_nobody_has_saved(cluster, client, settings):
