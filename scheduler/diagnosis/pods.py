@@ -231,8 +231,8 @@ class Diagnosis:
             return f"`{pod.key}` is Pending. The input has no nodes, so nothing was simulated."
         if self._rests_on_report:
             reasons = ", ".join(dict.fromkeys(map(_name_reason, self.reported[0].list_reasons())))
-            why = f"The scheduler reports: {reasons}." if reasons else ""
-            return join_sentences(f"`{pod.key}` is Pending.", why, f"Its {self.omitted_kind} is not in the input.")
+            omission = f"Its {self.omitted_kind} is not in the input."
+            return f"The scheduler finds no node for `{pod.key}`{reasons and ': '}{reasons}. {omission}"
         if self.outcome is Outcome.UNKNOWN:
             return f"Whether `{pod.key}` can be scheduled is unknown.{reported}"
         if self.depends_on_others and not self.disagreement:
@@ -247,6 +247,7 @@ class Diagnosis:
 
     def list_details(self, *, simulated: bool = True) -> list[tuple[str, str]]:
         """Return (label, plain text) pairs, the cluster's report first."""
+        simulated &= not self._rests_on_report  # then the cause has that text
         own = [
             ("Not simulated" if self.outcome is Outcome.UNKNOWN else "Simulated", self.simulated if simulated else ""),
             ("Likely reason for the difference", self.disagreement),

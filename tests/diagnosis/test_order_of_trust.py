@@ -65,7 +65,7 @@ def test_the_reported_reason_comes_before_the_omitted_claim(answer, load, reason
         assert f"{kinds} objects to the input" in text
         assert "not found" not in text
     state = load(objects)
-    assert f"The scheduler reports: {summary}." in describe_waiting(state, list(state.pods.values()))
+    assert f"finds no node for `default/p`: {summary}." in describe_waiting(state, list(state.pods.values()))
 
 
 def test_the_headline_has_no_name_that_only_the_message_has(load):
