@@ -1,11 +1,15 @@
 """ASGI middleware that handles the sub-path that Podium is served under, NUL in URLs, and the TLS port's paths."""
 
+from channels.db import database_sync_to_async
 from django.conf import settings
-from django.urls import set_script_prefix
+from django.urls import Resolver404, resolve, set_script_prefix
 
+from dashboard.api import get_bearer_token
 from dashboard.uploads import Application, Message, Receive, Send
+from scheduler.services.kubeconfigs import LIVE
+from scheduler.services.tokens import find_token_cluster
 
-_NOT_KUBE = b"This port serves only the paths in a kubeconfig. Start kubectl proxy with --append-server-path.\n"
+_NO_CLUSTER = "-"  # no cluster can have this name, so the view refuses every token
 
 
 class NormalizePaths:
@@ -26,19 +30,31 @@ class NormalizePaths:
 
 
 class OnlyKubePaths:
-    """Serve HTTP under `/kube/`, and nothing else."""
+    """Serve the Kubernetes API, and nothing else.
+
+    `kubectl proxy` and `--raw` drop the path of a kubeconfig's server. So any other path is put below the live context
+    of the token's cluster, whose view checks the token.
+    """
 
     def __init__(self, application: Application) -> None:
         self.application = application
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
         if scope["type"] != "http":
-            await send({"type": "websocket.close"})
-        elif scope["path"].startswith("/kube/"):
-            await self.application(scope, receive, send)
-        else:
-            await send({"type": "http.response.start", "status": 404, "headers": [(b"content-type", b"text/plain")]})
-            await send({"type": "http.response.body", "body": _NOT_KUBE})
+            return await send({"type": "websocket.close"})
+        path = scope["path"]
+        if not _is_kube_route(path):
+            headers = {name.decode("latin-1"): value.decode("latin-1") for name, value in scope["headers"]}
+            cluster = await database_sync_to_async(find_token_cluster)(get_bearer_token(headers))
+            path = f"/kube/{cluster or _NO_CLUSTER}/{LIVE}/{path.removeprefix('/')}"
+        return await self.application({**scope, "path": path}, receive, send)
+
+
+def _is_kube_route(path: str) -> bool:
+    try:
+        return resolve(path).url_name == "kube-api"
+    except Resolver404:
+        return False
 
 
 class RestoreBasePath:

@@ -59,6 +59,11 @@ def authenticate_cluster_token(secret: str, cluster_name: str) -> ApiToken | Non
     return _use_token(secret, cluster_name)
 
 
+def find_token_cluster(secret: str) -> str | None:
+    """Return the name of the cluster that a token was made for. This does not check that the token is active."""
+    return ApiToken.objects.filter(digest=_hash_secret(secret)).values_list("cluster__name", flat=True).first()
+
+
 def _use_token(secret: str, cluster_name: str | None) -> ApiToken | None:
     token = find_token(_hash_secret(secret), cluster_name)
     if token is None or token.state != "active" or not token.user.is_active:

@@ -179,8 +179,7 @@ def refused(home: Path, **changes: str) -> str:
 def test_up_starts_everything_and_stops_it_without_orphans(up):
     first = up().wait_until_ready()
     assert first.get("/login/") == 200
-    assert first.get_over_tls("/login/").startswith(b"This port serves only the paths in a kubeconfig.")
-    assert first.get_over_tls("/kube/") != first.get_over_tls("/login/")
+    assert b'"reason":"Unauthorized"' in first.get_over_tls("/login/")
     password = next(line.split()[-1] for line in first.lines if " admin  " in line)
     assert len(password) >= 12
     names = " ".join(first.descendants().values())
