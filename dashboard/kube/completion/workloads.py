@@ -1,8 +1,11 @@
 """Completes workloads with their counts, conditions and generated selectors."""
 
+import msgspec
+
 from dashboard.kube.completion.conditions import build_condition, select_writes
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
+from dashboard.kube.shaping import shape_manifest
 from scheduler.analysis.workloads import (
     WorkloadSummary,
     count_replicas,
@@ -155,7 +158,14 @@ def _is_simulated(cron_job: Manifest) -> bool:
 
 
 def complete_revision(revision: Manifest, moment: Moment) -> None:
-    revision |= complete_controller_revision(revision)
+    """kubectl compares `data` byte by byte with a patch that it makes from the workload, with sorted keys."""
+    completed = complete_controller_revision(revision)
+    if completed is revision:
+        return
+    owner = next(owner for owner in revision["metadata"]["ownerReferences"] if owner.get("controller"))
+    workload = shape_manifest({"apiVersion": owner["apiVersion"], "kind": owner["kind"], **completed["data"]})
+    data = {"spec": {"template": workload["spec"]["template"]}}
+    revision |= completed | {"data": msgspec.to_builtins(data, order="sorted")}
 
 
 def _get_key(workload: Manifest) -> ObjectKey:
