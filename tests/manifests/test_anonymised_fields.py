@@ -5,6 +5,7 @@ from typing import get_args
 import msgspec
 
 from scheduler.engine.objects.kinds import TABLE
+from scheduler.engine.volumes.provisioner import PROVISIONED_BY
 from scheduler.manifests.anonymize.devices import DEVICE_KINDS
 from scheduler.manifests.anonymize.karpenter import KARPENTER_KINDS
 from scheduler.manifests.anonymize.names import Names
@@ -54,3 +55,10 @@ def test_each_typed_field_is_on_the_allowlist_or_is_dropped_on_purpose():
     types = [kind.type for kind in TABLE if kind.name not in (*DEVICE_KINDS, *KARPENTER_KINDS)]
     dropped = {name for struct in types for name in find_dropped_fields(anonymiser, struct)}
     assert dropped == DROPPED, "List a new field in scheduler/manifests/anonymize/allowlist.py, or else in DROPPED."
+
+
+def test_a_volume_keeps_a_pseudonym_of_the_provisioner_that_can_delete_it():
+    anonymiser, names = Anonymiser(Names([])), {"apiVersion": "v1", "kind": "PersistentVolume"}
+    volume = anonymiser.manifest(names | {"metadata": {"name": "a", "annotations": {PROVISIONED_BY: "acme.io/disk"}}})
+    assert volume["metadata"]["annotations"] == {PROVISIONED_BY: anonymiser.names.name("driver", "acme.io/disk")}
+    assert "acme" not in str(volume)

@@ -26,6 +26,7 @@ from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_L
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
+from scheduler.engine.volumes.provisioner import PROVISIONED_BY
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.engine.workloads.clone_set import INSTANCE_ID, SPECIFIED_DELETE
 from scheduler.engine.workloads.deletion_order import DELETION_COST
@@ -241,4 +242,5 @@ NAME_ANNOTATIONS = {
     OWNER_KIND: "ownerkind",
     OWNER_NAME: "machineset",
     CLASS: "storageclass",
+    PROVISIONED_BY: "driver",
 }
