@@ -13,9 +13,17 @@ from scheduler.engine.objects import CSINode, Node, ObjectKey, PersistentVolume,
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.state.objects import add, patch
+from scheduler.engine.state.removal import apply_reclaim_policy
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.draw import draw, draw_name, hash_key
-from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, WAIT_FOR_FIRST_CONSUMER, class_name, is_bound
+from scheduler.engine.volumes.claims import (
+    BIND_COMPLETED,
+    SELECTED_NODE,
+    WAIT_FOR_FIRST_CONSUMER,
+    class_name,
+    class_not_found,
+    is_bound,
+)
 from scheduler.engine.volumes.csi import BY_PLUGIN
 from scheduler.engine.volumes.matching import (
     find_candidate_volumes,
@@ -23,6 +31,7 @@ from scheduler.engine.volumes.matching import (
     get_requested_size,
     is_compatible,
     is_former_volume,
+    is_released,
     is_reserved,
 )
 from scheduler.engine.volumes.provisioner import (
@@ -33,23 +42,26 @@ from scheduler.engine.volumes.provisioner import (
     volume_name,
 )
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
+from scheduler.engine.volumes.reclaiming import find_plugin_error
 
 BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller"
 PROVISIONER = "volume.kubernetes.io/storage-provisioner"
 CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
+WAITS_FOR_CONSUMER = "Normal", WAIT_FOR_FIRST_CONSUMER, "waiting for first consumer to be created before binding"
+_AWAITS_PROVISIONER = (
+    "Waiting for a volume to be created either by the external provisioner '{}' or manually by the system "
+    "administrator. If volume creation is delayed, please verify that the provisioner is running and correctly "
+    "registered."
+)
 
 
 def name_new_volume(state: SimulationState, claim: PersistentVolumeClaim) -> str:
     """Return the name of the claim's provisioned volume. Deleted namesakes may have left theirs."""
     name, number = volume_name(claim), 1
-    while (volume := get_volume(state, name)) and (_is_released(volume) or is_former_volume(volume, claim)):
+    while (volume := get_volume(state, name)) and (is_released(volume) or is_former_volume(volume, claim)):
         number += 1
         name = f"{volume_name(claim)}-{number}"
     return name
-
-
-def _is_released(volume: PersistentVolume) -> bool:
-    return volume.status is not None and volume.status.phase == "Released"
 
 
 def _provision(state: SimulationState, claim: PersistentVolumeClaim, name: str, node_name: str) -> dict[str, str]:
@@ -107,10 +119,20 @@ def provision_on_selected_node(state: SimulationState, old: PersistentVolumeClai
 
 
 def free_released_volume(state: SimulationState, name: str) -> None:
-    """Make a Released volume Available once its `claimRef` has been removed."""
+    """Make a Released or Failed volume Available once its `claimRef`, or the UID in that, has been removed."""
     volume = get_volume(state, name)
-    if volume and volume.spec.claim_ref is None and _is_released(volume):
-        patch(state, VOLUME, volume, {"status": {"phase": "Available"}})
+    if volume and is_released(volume) and not (volume.spec.claim_ref and volume.spec.claim_ref.uid):
+        cleared = {"message": None} if volume.status and volume.status.message else {}
+        patch(state, VOLUME, volume, {"status": {"phase": "Available", **cleared}})
+
+
+def reclaim_released_volume(state: SimulationState, old: PersistentVolume) -> None:
+    """Apply a Released volume's reclaim policy if an update has just changed it."""
+    volume = get_volume(state, old.name)
+    if volume is None or volume.spec.persistent_volume_reclaim_policy == old.spec.persistent_volume_reclaim_policy:
+        return
+    if volume.status and volume.status.phase == "Released" and (claim := volume.spec.claim_ref) and claim.uid:
+        apply_reclaim_policy(state, volume, claim.name or "", claim.uid)
 
 
 def sync_claims(state: SimulationState) -> None:
@@ -164,14 +186,53 @@ def build_binding_patches(claim: PersistentVolumeClaim, volume: PersistentVolume
 
 
 def _can_bind(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
-    if volume.spec.claim_ref is not None:
-        return is_reserved(volume, claim)
-    return (
-        get_capacity(volume) >= get_requested_size(claim)
-        and class_name(volume) == class_name(claim)
-        and is_compatible(claim, volume)
-        and set(claim.spec.access_modes or ()) <= set(volume.spec.access_modes or ())
-    )
+    return _find_mismatch(claim, volume) == "" if volume.spec.claim_ref is None else is_reserved(volume, claim)
+
+
+def _find_mismatch(claim: PersistentVolumeClaim, volume: PersistentVolume) -> str:
+    """Return the first reason why a free volume does not satisfy a claim that names it, or ""."""
+    asked, offered = claim.spec, volume.spec
+    mismatches = {
+        f'the volume is marked for deletion "{volume.name}"': volume.metadata.deletion_timestamp is not None,
+        "requested PV is too small": get_capacity(volume) < get_requested_size(claim),
+        "storageClassName does not match": class_name(volume) != class_name(claim),
+        "volumeAttributesClassName does not match": (
+            (asked.volume_attributes_class_name or "") != (offered.volume_attributes_class_name or "")
+        ),
+        "incompatible volumeMode": not is_compatible(claim, volume),
+        "incompatible accessMode": not set(asked.access_modes or ()) <= set(offered.access_modes or ()),
+    }
+    return next((message for message, applies in mismatches.items() if applies), "")
+
+
+def explain_pending_claim(state: SimulationState, claim: PersistentVolumeClaim) -> tuple[str, str, str] | None:
+    """Return the type, reason and message of the controller's Event about a claim that it cannot bind, if any."""
+    if is_bound(claim):
+        return None
+    if name := claim.spec.volume_name:
+        if (volume := get_volume(state, name)) is None or _can_bind(claim, volume):
+            return None
+        if volume.spec.claim_ref is not None:
+            return "Warning", "FailedBinding", f'volume "{name}" already bound to a different claim.'
+        return "Warning", "VolumeMismatch", f'Cannot bind to requested volume "{name}": {_find_mismatch(claim, volume)}'
+    storage_class = cast(StorageClass | None, state.cluster.get("StorageClass", "", class_name(claim)))
+    is_delayed = storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER
+    if is_delayed and SELECTED_NODE not in claim.annotations:
+        return WAITS_FOR_CONSUMER
+    if list_bindable_volumes(state, claim):
+        return None
+    if not class_name(claim):
+        return "Normal", "FailedBinding", "no persistent volumes available for this claim and no storage class is set"
+    if storage_class is None:
+        return "Warning", "ProvisioningFailed", class_not_found(class_name(claim))
+    if error := find_plugin_error(storage_class.provisioner):
+        return "Warning", "ProvisioningFailed", error
+    return "Normal", "ExternalProvisioning", _AWAITS_PROVISIONER.format(_name_driver(storage_class))
+
+
+def _name_driver(storage_class: StorageClass) -> str:
+    in_tree = BY_PLUGIN.get(storage_class.provisioner)
+    return in_tree.driver if in_tree else storage_class.provisioner
 
 
 def _choose_provisioning_node(state: SimulationState, claim: PersistentVolumeClaim, storage_class: StorageClass) -> str:
@@ -180,9 +241,8 @@ def _choose_provisioning_node(state: SimulationState, claim: PersistentVolumeCla
     The provisioner counts as installed only if it has a CSIDriver or has provisioned a volume before.
     """
     provisioner, terms = storage_class.provisioner, storage_class.allowed_topologies
-    driver = BY_PLUGIN[provisioner].driver if provisioner in BY_PLUGIN else provisioner
     has_provisioned = any(one.annotations.get(PROVISIONED_BY) == provisioner for one in state.objects(VOLUME))
-    is_installed = has_provisioned or state.cluster.get("CSIDriver", "", driver) is not None
+    is_installed = has_provisioned or state.cluster.get("CSIDriver", "", _name_driver(storage_class)) is not None
     if not is_installed or claim.spec.selector is not None or get_volume(state, name_new_volume(state, claim)):
         return ""
     nodes = [

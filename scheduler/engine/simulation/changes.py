@@ -27,9 +27,10 @@ from scheduler.engine.controllers.volumes import (
     VOLUME,
     free_released_volume,
     provision_on_selected_node,
+    reclaim_released_volume,
     sync_claims,
 )
-from scheduler.engine.objects import Node, PersistentVolumeClaim, Pod, get_kind, key_of
+from scheduler.engine.objects import Node, PersistentVolume, PersistentVolumeClaim, Pod, get_kind, key_of
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import get_ready_condition, is_stopping
@@ -90,8 +91,9 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
         if isinstance(old, PersistentVolumeClaim):
             provision_on_selected_node(state, old)
         binds_claims = state.settings.controllers or state.has_grace_periods
-        if binds_claims and kind == VOLUME:
-            free_released_volume(state, manifest["metadata"]["name"])
+        if binds_claims and isinstance(old, PersistentVolume):
+            free_released_volume(state, old.name)
+            reclaim_released_volume(state, old)
         if binds_claims and kind in (CLAIM, VOLUME, "StorageClass"):
             sync_claims(state)
     if state.settings.controllers and old is not None:

@@ -30,6 +30,7 @@ from scheduler.engine.state.objects import discard, patch, replace_owners
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
 from scheduler.engine.volumes.matching import is_reserved
+from scheduler.engine.volumes.reclaiming import find_reclaim_error
 
 Hold = Callable[[Pod, str, str], bool]
 """Gets a pod with the cause and `by` of its deletion, and returns True if the pod stays for now."""
@@ -220,13 +221,18 @@ def remove_namesake_claim(state: SimulationState, pod: Pod, name: str) -> None:
 
 def _reclaim_volume(state: SimulationState, claim: PersistentVolumeClaim) -> None:
     """Delete or release a deleted claim's volume, so that a new claim of the same name does not get it."""
-    key = _VOLUME, "", claim.spec.volume_name or ""
-    volume = state.cluster.get(*key)
-    if not isinstance(volume, PersistentVolume) or not is_reserved(volume, claim):
-        return
-    if volume.spec.persistent_volume_reclaim_policy == "Delete":
-        remove(state, *key, _OWNER_DELETED, f"{_CLAIM}/{claim.name}")
-    else:
+    volume = state.cluster.get(_VOLUME, "", claim.spec.volume_name or "")
+    if isinstance(volume, PersistentVolume) and is_reserved(volume, claim):
         is_unique = claim.uid and not claim.uid.startswith("uid-")  # a derived one can return after an export
-        reference = {"uid": claim.uid if is_unique else f"{claim.uid or claim.name}-deleted"}
-        patch(state, _VOLUME, volume, {"spec": {"claimRef": reference}, "status": {"phase": "Released"}})
+        uid = claim.uid if is_unique else f"{claim.uid or claim.name}-deleted"
+        apply_reclaim_policy(state, volume, claim.name, uid)
+
+
+def apply_reclaim_policy(state: SimulationState, volume: PersistentVolume, claim_name: str, claim_uid: str) -> None:
+    """Delete a volume whose claim is gone, or leave it Released or Failed with `claim_uid` in its `claimRef`."""
+    error = find_reclaim_error(volume)
+    if volume.spec.persistent_volume_reclaim_policy == "Delete" and not error:
+        remove(state, *get_key(_VOLUME, volume), _OWNER_DELETED, f"{_CLAIM}/{claim_name}")
+    else:
+        status = {"phase": "Failed", "message": error} if error else {"phase": "Released"}
+        patch(state, _VOLUME, volume, {"spec": {"claimRef": {"uid": claim_uid}}, "status": status})

@@ -141,6 +141,11 @@ def is_reserved(volume: PersistentVolume, claim: PersistentVolumeClaim) -> bool:
     return not reference.uid or reference.uid == claim.uid
 
 
+def is_released(volume: PersistentVolume) -> bool:
+    """Return whether the volume's phase says that its claim is gone."""
+    return volume.status is not None and volume.status.phase in ("Released", "Failed")
+
+
 def is_former_volume(volume: PersistentVolume, claim: PersistentVolumeClaim) -> bool:
     """Return whether the volume keeps the data of a deleted claim that had this claim's name."""
     reference = volume.spec.claim_ref

@@ -245,7 +245,7 @@ def list_mismatches(claim: PersistentVolumeClaim, volume: PersistentVolume) -> l
     phase, is_reserved = volume.status.phase if volume.status else None, matching.is_reserved(volume, claim)
     if reference is not None and not is_reserved:
         owner = f"`{reference.namespace}/{reference.name}`"
-        if phase == "Released" or (reference.namespace, reference.name) == (namespace_of(claim), claim.name):
+        if matching.is_released(volume) or (reference.namespace, reference.name) == (namespace_of(claim), claim.name):
             problems.append(f"is {phase or 'reserved'}, with a claimRef to the deleted claim {owner}")
         else:
             problems.append(f"is {'bound to' if phase == 'Bound' else 'reserved for'} claim {owner}")
