@@ -8,6 +8,7 @@ from scheduler.engine.objects import PersistentVolume, PersistentVolumeClaim
 from scheduler.engine.objects.base import get_controller, namespace_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
+from scheduler.engine.volumes.reclaiming import find_reclaim_error
 from scheduler.what_if.result import Result
 from scheduler.what_if.run import Run
 
@@ -18,6 +19,10 @@ _FATES = {
     "absent": (
         "Its volume is not in the input, and may be deleted too.",
         "Their volumes are not in the input, and may be deleted too.",
+    ),
+    "Failed": (
+        "Its volume cannot be reclaimed, and stays as Failed.",
+        "Their volumes cannot be reclaimed, and stay as Failed.",
     ),
     "Retain": ("Its volume is released, and keeps its data.", "Their volumes are released, and keep their data."),
     "unbound": ("It has no volume.", "They have no volumes."),
@@ -71,5 +76,7 @@ def _find_fate(run: Run, claim: PersistentVolumeClaim) -> str:
     volume = run.after.cluster.get(*key) or run.source.cluster.get(*key)
     if not isinstance(volume, PersistentVolume):
         return "absent"
+    if find_reclaim_error(volume):
+        return "Failed"
     policy = str(volume.spec.persistent_volume_reclaim_policy)
     return policy if policy in ("Delete", "Recycle") else "Retain"

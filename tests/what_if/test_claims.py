@@ -21,6 +21,18 @@ def build_set(replicas, kind="StatefulSet", **policy):
     return manifest | {"apiVersion": "apps.kruise.io/v1alpha1"} if kind == "CloneSet" else manifest
 
 
+def test_a_hand_made_volume_is_not_said_to_be_deleted():
+    spec = {
+        "capacity": {"storage": "1Gi"},
+        "accessModes": ["ReadWriteOnce"],
+        "storageClassName": DISK["metadata"]["name"],
+    }
+    spec |= {"persistentVolumeReclaimPolicy": "Delete", "hostPath": {"path": "/data"}}
+    volume = {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "own"}, "spec": spec}
+    objects = [*NODES, DISK, volume, build_set(1, whenScaled="Delete")]
+    assert "Its volume cannot be reclaimed" in ask(objects, "apply", [build_set(0, whenScaled="Delete")]).summary
+
+
 @pytest.mark.parametrize(("policy", "fate"), [("Delete", "deleted too"), ("Retain", "released")])
 def test_the_summary_names_deleted_claims_and_the_fate_of_their_volumes(policy, fate):
     objects = [*NODES, DISK | {"reclaimPolicy": policy}, build_set(3, whenScaled="Delete")]
