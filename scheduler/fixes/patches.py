@@ -81,6 +81,7 @@ def _locate(template: Manifest, pod: Manifest, change: Put) -> Put:
                 raise missing
         path = (*path, part)
     is_defaulted = path[-3:-1] == ("resources", "requests")  # from the limit
+    is_defaulted |= path[-1] == "hostPort" and bool(get_path(pod, ("spec", "hostNetwork")))  # from containerPort
     if change.value is None and get_path(template, path) is None and not is_defaulted:
         raise missing
     return Put(path, change.value)

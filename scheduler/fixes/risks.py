@@ -73,6 +73,9 @@ _BY_KIND = {
     "default-class": Risk(Level.LOW, "Every claim without a class gets this one."),
     "host-port": ClientRisk(Level.MEDIUM, "Clients of the old host port no longer reach the pod."),
     "no-host-port": ClientRisk(Level.MEDIUM, "Clients of the host port no longer reach the pod."),
+    "no-host-network": ClientRisk(
+        Level.MEDIUM, "The pod may need the node's network. Clients of the node's address no longer reach it."
+    ),
     "own-label": Risk(Level.LOW, "Services and policies that select the old label no longer match the pod."),
     "device-class": Risk(Level.LOW, "The driver's own chart or manifests may define this class differently."),
     **dict.fromkeys(

@@ -16,6 +16,8 @@ SELECTS_X = {"labelSelector": {"matchLabels": {"app": "x"}}}
 APART = {"podAntiAffinity": {REQUIRED: [{"topologyKey": HOST, **SELECTS_X}]}}
 TAINT = [{"key": "example.com/dedicated", "value": "ml", "effect": "NoSchedule"}]
 PORT = [{"containerPort": 80, "hostPort": 8080}]
+LISTENS = [{"containerPort": 8080}, {"containerPort": 9090}]
+ON_HOST = {"hostNetwork": True, "ports": LISTENS}
 STATIC = a_class("static", provisioner="kubernetes.io/no-provisioner")
 
 
@@ -290,6 +292,16 @@ CASES = {
     ),
     "no device class": ([node(), DEVICES, DEVICE_CLAIM, pod(resourceClaims=USES_DEVICE)], "device-class"),
     "host port": ([node(), pod("w", ports=PORT), workload(ports=PORT)], "host-port no-host-port"),
+    "host network": ([node(), pod("w", ports=PORT), workload(**ON_HOST)], "no-host-network"),
+    "host network of a pod": ([node(), pod("w", ports=PORT), pod(**ON_HOST)], "no-host-network"),
+    "host network of a StatefulSet": (
+        [node(), pod("w", ports=PORT), workload("StatefulSet", dnsPolicy="ClusterFirstWithHostNet", **ON_HOST)],
+        "no-host-network",
+    ),
+    "host network with stated host ports": (
+        [node(), workload(replicas=2, hostNetwork=True, ports=[{"containerPort": 80, "hostPort": 80}, *LISTENS])],
+        "no-host-network",
+    ),
     "gated pod": ([node(), pod(**GATED)], "gate"),
     "gated replicas": ([node(), workload(replicas=2, **GATED)], "gate"),
     "scheduler": ([node(), workload(schedulerName="other")], "scheduler"),

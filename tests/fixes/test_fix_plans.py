@@ -17,7 +17,7 @@ from scheduler.fixes.trial import simulate_fix
 from tests.engine.scenario import with_metadata
 from tests.engine.workload_world import a_united_deployment
 from tests.fixes.dumps import build_cluster, dump, find_fixes, report_fixes
-from tests.fixes.fix_cases import CASES, node, pod, priority_class, template, workload
+from tests.fixes.fix_cases import CASES, ON_HOST, PORT, node, pod, priority_class, template, workload
 
 MANUAL = {
     "device-plugin",
@@ -173,3 +173,14 @@ def test_values_are_quoted_for_the_shell():
     plan = Plan([Patch(("Node", "", "a"), (Put(("metadata", "annotations", "note"), text),))])
     (command,) = write_commands(load_simulation([node()], None), plan)
     assert json.loads(shlex.split(command)[-1]) == {"metadata": {"annotations": {"note": text}}}
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "DaemonSet"])
+def test_a_pod_on_the_host_network_is_offered_no_other_port(kind):
+    fixes = find_fixes([node(), pod("w", ports=PORT), workload(kind, **ON_HOST)])
+    assert not {"host-port", "no-host-port"} & fixes.keys()
+    fix = fixes["no-host-network"]
+    assert fix["outcome"] == "fits"
+    assert any("may need the node's network" in risk for risk in fix["risks"])
+    [command] = fix["commands"]
+    assert json.loads(shlex.split(command)[-1]) == {"spec": {"template": {"spec": {"hostNetwork": None}}}}

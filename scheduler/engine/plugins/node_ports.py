@@ -34,7 +34,7 @@ from scheduler.engine.framework.failures import (
     PartyQuery,
     Statement,
 )
-from scheduler.engine.framework.fixes.change import Effort, Fix, Path, Put, pod_patch
+from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Path, Put, pod_patch
 from scheduler.engine.framework.hints import (
     EventObject,
     HintContext,
@@ -54,6 +54,7 @@ from scheduler.engine.framework.parties import (
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import ContainerPort, Node, Pod
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_daemon
 from scheduler.engine.values.arrays import BoolArray
 from scheduler.engine.values.requests import host_ports
 
@@ -195,7 +196,12 @@ def _format_port(port: HostPort) -> str:
 
 
 def suggest_other_ports(pod: Pod, taken: list[int], used: set[int]) -> list[Fix]:
-    """Suggest replacing the pod's conflicting host ports (`taken`) with numbers not in `used`, or removing them."""
+    """Suggest replacing the pod's conflicting host ports (`taken`) with numbers not in `used`, or removing them.
+
+    With hostNetwork, the program binds the node's port whatever the pod declares, so only turning that off helps.
+    """
+    if pod.spec.host_network:
+        return [_suggest_pod_network(pod)]
     numbers = dict[int, int]()
     for port in dict.fromkeys(taken):
         free = next((one for one in (*range(port + 1, LAST_PORT + 1), *range(1024, port)) if one not in used), None)
@@ -204,7 +210,7 @@ def suggest_other_ports(pod: Pod, taken: list[int], used: set[int]) -> list[Fix]
         numbers[port] = free
         used = used | {free}
     found = [(path, one) for path, one in _list_ports(pod) if one.host_port in numbers]
-    puts = [put for path, one in found for put in _renumber_port(pod, path, one, numbers)]
+    puts = [Put((*path, "hostPort"), numbers[one.host_port or 0]) for path, one in found]
     wanted = join_words([f"**{number}**" for number in numbers.values()])
     given = join_words([str(port) for port in numbers])
     nouns = "port" if len(numbers) == 1 else "ports"
@@ -215,22 +221,18 @@ def suggest_other_ports(pod: Pod, taken: list[int], used: set[int]) -> list[Fix]
         Effort.SETTING,
         len(numbers),
     )
-    return [other, *_suggest_removing_ports(pod, found, given, nouns)]
-
-
-def _renumber_port(pod: Pod, path: Path, one: ContainerPort, numbers: dict[int, int]) -> list[Put]:
-    """Return the edits that change a port's hostPort and, with hostNetwork, its containerPort, which must be equal."""
-    number = numbers[one.host_port or 0]
-    fields = ["hostPort", "containerPort"] if pod.spec.host_network else ["hostPort"]
-    return [Put((*path, field), number) for field in fields]
-
-
-def _suggest_removing_ports(pod: Pod, found: list[tuple[Path, ContainerPort]], given: str, nouns: str) -> Iterator[Fix]:
-    if pod.spec.host_network:
-        return
-    puts = [Put((*path, "hostPort")) for path, _ in found]
+    edits = pod_patch(pod, *(Put(put.path) for put in puts))
     note = "A Service can expose the pod without a host port."
-    yield Fix("no-host-port", f"Remove host {nouns} {given}", pod_patch(pod, *puts), Effort.GIVE_UP, 2, note=note)
+    return [other, Fix("no-host-port", f"Remove host {nouns} {given}", edits, Effort.GIVE_UP, 2, note=note)]
+
+
+def _suggest_pod_network(pod: Pod) -> Fix:
+    """Every hostPort goes too, or it would still claim its port on the node. A node's agent needs that network."""
+    ports = (Put((*path, "hostPort")) for path, one in _list_ports(pod) if one.host_port)
+    edits = pod_patch(pod, Put(("spec", "hostNetwork")), *ports)
+    note = "To keep hostNetwork, make the program listen on a free port, and declare that one."
+    aim = Aim.LAST_RESORT if is_daemon(pod) else Aim.REMEDY
+    return Fix("no-host-network", "Turn off hostNetwork", edits, Effort.GIVE_UP, 2, note=note, aim=aim)
 
 
 def _may_fit_after_pod_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
