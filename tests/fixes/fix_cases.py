@@ -344,7 +344,7 @@ CASES = {
     "small volume": (storage(size="12Gi"), "claim-size volume-size"),
     "small immediate volume": (storage({"storageClassName": ""}, size="12Gi", storageClassName=""), "claim-size"),
     "access modes": (storage(accessModes=["ReadWriteMany"]), "claim-modes"),
-    "volume mode": (storage(volumeMode="Block"), "claim-mode"),
+    "volume mode": (storage(volumeMode="Block"), "volume"),
     "volume selector": (storage(selector={"matchLabels": {"disk": "fast"}}), "claim-selector"),
     "volume class": (storage({"storageClassName": "other"}), "volume-class claim-class"),
     "released volume": (

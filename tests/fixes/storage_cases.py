@@ -76,6 +76,10 @@ CASES: dict[str, tuple[list[Manifest], list[str]]] = {
         [NO_PROVISIONER, free("pv"), a_claim(accessModes=["ReadWriteMany"], **STATIC), x()],
         ["claim-modes", "volume"],
     ),
+    "of the wrong volume mode": (
+        [NO_PROVISIONER, free("pv", volumeMode="Block"), a_claim(**STATIC), x()],
+        ["volume"],
+    ),
     "used before": (
         [NO_PROVISIONER, free("pv", phase="Released", claimRef=OTHER), a_claim(**STATIC), x()],
         ["volume-free", "volume"],
@@ -95,7 +99,7 @@ CASES: dict[str, tuple[list[Manifest], list[str]]] = {
     "no storage left": ([a_class(), CAPACITY, TELLS, a_claim(size="5Gi", **LATE), x()], ["claim-size"]),
     "a claim for one pod": (
         [a_volume("pv", **ONE_POD), a_claim(volume="pv", **ONE_POD), USER, x()],
-        ["claim-modes", "delete"],
+        ["delete"],
     ),
 }  # fmt: skip
 

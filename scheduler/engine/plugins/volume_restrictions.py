@@ -5,14 +5,12 @@ Source: v1.34.1 plugins/volumerestrictions.
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import dataclass, replace
 
 import numpy as np
 
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.formatting import join_words
 from scheduler.engine.framework import (
     SKIP,
     SUCCESS,
@@ -32,7 +30,7 @@ from scheduler.engine.framework import (
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
 from scheduler.engine.framework.failures import Cause, Constraint, Distance, FilterFailure, Party, PartyQuery
-from scheduler.engine.framework.fixes.change import Edit, Effort, Fix, Patch, Put
+from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import EventObject, HintContext, Registration, as_pod, on_event
 from scheduler.engine.framework.parties import (
     describe_kinship,
@@ -48,13 +46,9 @@ from scheduler.engine.volumes.claims import claim_name, claim_not_found, claims_
 from scheduler.engine.volumes.disks import conflict, is_disk, list_disk_sources
 from scheduler.engine.volumes.explanation import diagnose_claims
 from scheduler.engine.volumes.fixes.claims import suggest_unusable_claim_fixes
-from scheduler.engine.volumes.fixes.storage_edits import VOLUME, claim_key
 from scheduler.engine.volumes.hints import get_claim_names, is_own_persistent_claim
 from scheduler.engine.volumes.node_cache import map_nodes_with_volumes
 from scheduler.engine.volumes.parties import find_claim_parties, list_claim_users
-
-READ_WRITE_MANY = "ReadWriteMany"
-_MODES = ("spec", "accessModes")
 
 READ_WRITE_ONCE_POD = "ReadWriteOncePod"
 _DISK = unschedulable(ReasonCode.DISK_CONFLICT.message)
@@ -110,11 +104,8 @@ class VolumeRestrictions(Plugin):
         return Verdict.of(index, (SUCCESS, _DISK, self._in_use))
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
-        """Suggest fixes for missing claims, or changing ReadWriteOncePod claims to ReadWriteMany if one is in use."""
-        state: _State | None = cycle.state.get(self.name)
-        if cycle.pre_filter_status.is_rejected:
-            return suggest_unusable_claim_fixes(cycle)
-        return suggest_claim_fixes(cycle, state.alone) if state is not None and state.users > 0 else []
+        """Suggest fixes for missing claims. Another access mode would not make a volume safe to share."""
+        return suggest_unusable_claim_fixes(cycle) if cycle.pre_filter_status.is_rejected else []
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Explain the node's result: check each inline disk for conflicts, then that no ReadWriteOncePod claim
@@ -227,25 +218,6 @@ def _disk_conflicts(cycle: CycleContext, disks: list[Volume], nodes: Nodes) -> B
         for place, others in map_nodes_with_volumes(cycle.snapshot, nodes, "disks", _disks):
             refused[place] = any(conflict(one, other) for one in disks for other in others)
     return refused
-
-
-def suggest_claim_fixes(cycle: CycleContext, names: Collection[str]) -> list[Fix]:
-    """Suggest changing the named ReadWriteOncePod claims and their volumes to ReadWriteMany."""
-    edits, quoted_names = list[Edit](), list[str]()
-    for claim in claims_of(cycle.pod.pod, cycle.snapshot):
-        if claim.found is None or claim.name not in names:
-            continue
-        quoted_names.append(f"`{claim.name}`")
-        edits.append(Patch(claim_key(claim.found), (Put(_MODES, [READ_WRITE_MANY]),)))
-        volume = claim.found.spec.volume_name or ""
-        if volume in cycle.snapshot.kind(VOLUME):
-            edits.append(Patch((VOLUME, "", volume), (Put(_MODES, [READ_WRITE_MANY]),)))
-    if not edits:
-        return []
-    noun = "claim" if len(quoted_names) == 1 else "claims"
-    title = f"Change {noun} {join_words(quoted_names)} from ReadWriteOncePod to {READ_WRITE_MANY}"
-    note = "The storage must support this mode. Access modes are immutable: recreate the claim."
-    return [Fix("claim-modes", title, tuple(edits), Effort.SETTING, 3, note=note)]
 
 
 def _may_fit_after_pod_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:

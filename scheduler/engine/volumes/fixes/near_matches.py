@@ -143,7 +143,10 @@ def suggest_match_fixes(claim: PersistentVolumeClaim, one: NearMatch, *, binds: 
 
 
 def _suggest_claim_changes(claim: PersistentVolumeClaim, one: NearMatch) -> Iterator[Fix]:
-    """Yield fixes that change the claim's size, class, modes or selector to match the volume."""
+    """Yield fixes that change the claim's size, class, access modes or selector to match the volume.
+
+    Its volumeMode stays, because the containers use the volume as a directory or as a device.
+    """
     mine, volume = f"claim `{claim.name}`", f"`{one.volume.name}`"
 
     def changed(kind: str, title: str, path: Path, value: object, effort: Effort, size: float) -> Fix:
@@ -167,11 +170,6 @@ def _suggest_claim_changes(claim: PersistentVolumeClaim, one: NearMatch) -> Iter
             f"Change the access modes of {mine} from {join_words(claim.spec.access_modes or [])} to {join_words(modes)}"
         )
         yield changed("claim-modes", title, ("spec", "accessModes"), list(modes), Effort.SETTING, 2)
-    if "kind" in one.gaps:
-        kind = one.volume.spec.volume_mode or "Filesystem"
-        yield changed(
-            "claim-mode", f"Set the volumeMode of {mine} to {kind}", ("spec", "volumeMode"), kind, Effort.SETTING, 3
-        )
     if "selector" in one.gaps:
         yield changed("claim-selector", f"Remove the selector of {mine}", ("spec", "selector"), None, Effort.SETTING, 3)
 
