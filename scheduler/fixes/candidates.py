@@ -12,6 +12,7 @@ from scheduler.engine.formatting import join_words
 from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.fixes.change import Aim, Candidate, Effort, Fix, Put, get_aim, pod_patch
 from scheduler.engine.framework.fixes.combining import combine_fixes
+from scheduler.engine.framework.fixes.selectors import MAX_CHECKED_NODES
 from scheduler.engine.objects import Pod
 from scheduler.engine.profile import Profiles
 from scheduler.fixes.moving import FIT, make_room, suggest_waiting
@@ -86,6 +87,18 @@ def _combined(near: NearMisses) -> list[Fix]:
     nearest = ((names, int(rows[distance[rows].argmin()])) for names, rows in near.signatures(COMBINED))
     found = (_of_all(near, names, np.array([row], np.int64)) for names, row in nearest)
     return list(islice((one for one in found if one is not None), COMBINATIONS))
+
+
+def suggest_before_preemption(near: NearMisses) -> list[Candidate]:
+    """Suggest removing only what preemption cannot, such as a taint, on nodes with pods of a lower priority."""
+    pod, infos, fixes = near.cycle.pod, near.cycle.snapshot.infos, list[Fix | None]()
+    for names, rows in () if pod.pod.spec.preemption_policy == "Never" else near.signatures(COMBINED):
+        for row in rows[:MAX_CHECKED_NODES].tolist():
+            lasting = tuple(name for name in names if near.unresolvable[name][row])
+            if 0 < len(lasting) < len(names) and any(other.priority < pod.priority for other in infos[row].pods):
+                fixes.append(_of_all(near, lasting, np.array([row], np.int64)))
+                break
+    return _distinct((fix,) for fix in fixes if fix and not fix.new_node)[:COMBINATIONS]
 
 
 def _of_all(near: NearMisses, names: tuple[str, ...], row: Int64Array) -> Fix | None:

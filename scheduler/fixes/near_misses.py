@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cached_property
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -48,14 +49,22 @@ class NearMisses:
         """Return the node rows that only the filter `name` rejects."""
         return np.flatnonzero(self.refused[name] & (self.times == 1))
 
+    @cached_property
+    def unresolvable(self) -> dict[str, BoolArray]:
+        """For each filter of `refused`, a mask of the node rows that it rejects whichever pods are removed."""
+        masks = {}
+        for name in self.refused:
+            verdict = self.cycle.trace.all_filter_results.verdicts[name]
+            is_final = [one.code == Code.UNSCHEDULABLE_AND_UNRESOLVABLE for one in verdict.statuses]
+            masks[name] = np.array(is_final)[verdict.index]
+        return masks
+
     @property
     def may_preempt(self) -> bool:
         """Whether removing pods could resolve every rejection on at least one node."""
         for_good = np.zeros(len(self.times), np.bool_)
-        for name, verdict in self.cycle.trace.all_filter_results.verdicts.items() if self.is_asked else ():
-            if name in self.refused:
-                unresolvable = [one.code == Code.UNSCHEDULABLE_AND_UNRESOLVABLE for one in verdict.statuses]
-                for_good |= np.array(unresolvable)[verdict.index]
+        for mask in self.unresolvable.values():
+            for_good |= mask
         return self.is_asked and not bool(for_good.all())
 
     @property

@@ -37,7 +37,13 @@ from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.fixes.candidates import MAX_CANDIDATES, candidates, in_order, suggest_enqueue_fixes
+from scheduler.fixes.candidates import (
+    MAX_CANDIDATES,
+    candidates,
+    in_order,
+    suggest_before_preemption,
+    suggest_enqueue_fixes,
+)
 from scheduler.fixes.execution import get_daemon_node
 from scheduler.fixes.fewer_replicas import suggest_fewer_replicas
 from scheduler.fixes.kubectl import write_commands
@@ -128,7 +134,7 @@ class Search:
         """
         if is_own_pod(self.simulation, self.pod):
             return []
-        found = _candidates(self.simulation, self.pod, self.cycle)
+        found = _candidates(self.simulation, self.pod, self.cycle, self._fits)
         if get_daemon_node(self.pod):
             found = [one for one in found if not any(map(_leaves_node, one[0].edits))]
         found = [sound for candidate in found if (sound := tuple(filterfalse(self._copies_stuck_node, candidate)))]
@@ -343,6 +349,9 @@ class Search:
         state, scales = self.simulation, self._autoscalers or needs_autoscaler(fix)
         return fix, simulate_fix(state, self.key, fix.edits, self._prepared, self.others, autoscalers=scales)
 
+    def _fits(self, fix: Fix) -> bool:
+        return self._try(self._repeat(fix))[1].fits
+
     def fix(self, fix_id: str) -> Fix | None:
         """Return the fix with this ID, including variants that only arise from dry runs, or None."""
         for fix in (one for candidate in self.candidates for one in candidate):
@@ -384,23 +393,28 @@ def _adds_node(edit: Edit) -> bool:
     return isinstance(edit, Clone) and edit.key[0] == "Node"
 
 
-def _candidates(simulation: Simulation, pod: Pod, cycle: Cycle, depth: int = 0) -> list[Candidate]:
+def _candidates(
+    simulation: Simulation, pod: Pod, cycle: Cycle, fits: Callable[[Fix], bool], depth: int = 0
+) -> list[Candidate]:
     """Return the pod's candidate fixes, combining fixes recursively where one is not enough.
 
-    Obstacles that stop the pod before Filter, such as scheduling gates, are fixed first.
+    Obstacles that stop the pod before Filter, such as scheduling gates, are fixed first. `fits` runs a fix's trial.
     """
     entry = list(suggest_enqueue_fixes(simulation.adapt_pod(pod), simulation.profiles))
     if entry:
-        return _with_more(simulation, pod, join_parts(entry), depth)
+        return _with_more(simulation, pod, join_parts(entry), fits, depth)
     if cycle.error:
         raise PluginError(cycle.error)
-    found = [] if len(cycle.feasible) else candidates(NearMisses.of(cycle))
+    if len(cycle.feasible):
+        return []
+    near = NearMisses.of(cycle)
+    found = candidates(near)
     if cycle.pre_filter_status.is_rejected:
-        return [more for one in found for more in _with_more(simulation, pod, one[0], depth)][:MAX_CANDIDATES]
-    if depth == DEEPEST or not found or any(_is_enough(simulation, pod, one) for one in found):
-        return found
-    deeper = [more for one in found[:DEEPENED] for more in _with_more(simulation, pod, one[0], depth)]
-    return in_order([*found, *(more for more in deeper if all(more[0] != one[0] for one in found))])
+        return [more for one in found for more in _with_more(simulation, pod, one[0], fits, depth)][:MAX_CANDIDATES]
+    added = suggest_before_preemption(near)
+    if depth < DEEPEST and not any(_is_enough(simulation, pod, one) for one in found):
+        added += [more for one in found[:DEEPENED] for more in _with_more(simulation, pod, one[0], fits, depth)]
+    return in_order([*found, *(more for more in added if all(more[0] != one[0] for one in found))])
 
 
 def _is_enough(simulation: Simulation, pod: Pod, candidate: Candidate) -> bool:
@@ -420,13 +434,16 @@ def _attempt_after(simulation: Simulation, pod: Pod, fix: Fix) -> tuple[Simulati
     return after, after.new_cycle(after.pods[pod.key], all_nodes=True).run_filters()
 
 
-def _with_more(simulation: Simulation, pod: Pod, fix: Fix, depth: int) -> list[Candidate]:
-    """Combine the fix with the further fixes that the pod needs. Return it alone if it suffices or none are known."""
+def _with_more(simulation: Simulation, pod: Pod, fix: Fix, fits: Callable[[Fix], bool], depth: int) -> list[Candidate]:
+    """Combine the fix with the further fixes that the pod needs. Return it alone if it suffices or none are known.
+
+    The filters do not show that it falls short: the pod may preempt.
+    """
     found = _attempt_after(simulation, pod, fix) if depth < DEEPEST else None
-    if found is None or found[1].error or len(found[1].feasible):
+    if found is None or found[1].error or len(found[1].feasible) or fits(fix):
         return [(fix,)]
     after, cycle = found
-    besides = _candidates(after, cycle.pod.pod, cycle, depth + 1)
+    besides = _candidates(after, cycle.pod.pod, cycle, lambda more: fits(combine_fixes([fix, more])), depth + 1)
     if fix.new_node:  # it stays a copy of its model
         besides = [candidate for candidate in besides if all(edit.key[0] != "Node" for edit in candidate[0].edits)]
     more = [candidate for candidate in besides if candidate[0].title != fix.title][:BESIDES]
