@@ -16,7 +16,7 @@ export function podLinks({ moved, evicted, also }, base) {
 
 // One sentence about all of them, in parts. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
 export function summary({ total, as_it_is: asItIs, silent }, found) {
-  if (asItIs) return [['lead', 'Fits without changes.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued.`)];
+  if (asItIs) return [['lead', 'Needs no change.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued.`)];
   const untried = silent.length ? ` Unsupported: ${silent.join(' and ')}.` : '';
   if (!total) return [['lead', 'No suggested fixes.'], ['', ` No candidate changes.${untried}`]];
   const useful = found.filter(({ outcome }) => outcome === 'fits').length;

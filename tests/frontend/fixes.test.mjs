@@ -41,7 +41,7 @@ test('one sentence tells how many were tried, and says openly that none was foun
   assert.match(told(asked(1, { silent: ['A', 'B'] }), [none]), / Unsupported: A and B\.$/);
   assert.doesNotMatch(told(asked(1, { silent: ['A'] }), [fits]), /Unsupported/);
   const fine = asked(0, { as_it_is: 'Lands on `n1`' });
-  assert.equal(told(fine, []), 'Fits without changes. Lands on n1. The pod is still queued.');
+  assert.equal(told(fine, []), 'Needs no change. Lands on n1. The pod is still queued.');
 });
 
 test('risky fixes lead only if nothing else helps, and the rest is named for what it is', () => {

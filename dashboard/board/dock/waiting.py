@@ -39,8 +39,7 @@ def load_wait(cluster: Cluster, pod: Pod, *, is_diagnosed: bool) -> tuple[Wait, 
         facts = [_describe_fit(fit), *facts]
         is_told = fit["because"] in page.headline or bool(page.diagnosis and page.diagnosis.overrides_simulation)
         if not is_told and not fit["error"]:
-            rest = join_sentences(statement.rest, "It fits on no node now.", fit["because"])
-            statement = statement._replace(rest=rest)
+            statement = statement._replace(rest=join_sentences(statement.rest, fit["because"]))
     return Wait(statement.format(pod), facts, sort_findings(page, page.has_fixes).shown, page.has_fixes), statement
 
 

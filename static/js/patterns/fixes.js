@@ -34,7 +34,7 @@ export function fixSections() {
         list('tried', (one) => one.take(of([LESS, MOVE, SLOW, PRIORITY]))),
         list('none found', (one) => one.take(of([PRIORITY]))),
         list('no candidates', (one) => one.take(of([]))),
-        list('fits without changes', (one) => one.take(of([], { as_it_is: 'Would be scheduled to `node-069`, one of 3 feasible nodes' }))),
+        list('needs no change', (one) => one.take(of([], { as_it_is: 'Would be scheduled to `node-069`, one of 3 feasible nodes' }))),
         list('failed', (one) => one.fail({ error: 'Could not load fixes: the server did not respond.' })),
       ],
     },

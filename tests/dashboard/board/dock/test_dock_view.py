@@ -142,6 +142,14 @@ def test_every_waiting_pod_says_why_unless_answers_are_hidden(admin_client):
         assert 'data-fixes=""' in hidden.html
 
 
+@pytest.mark.slow
+def test_a_pod_that_would_preempt_is_not_said_to_fit_nowhere(admin_client):
+    a_cluster(1, 0, 0, "demo", more=[a_pod("low", "4", nodeName="node-0"), a_pod("high", "4", priority=1000)])
+    text = ShownDock(admin_client, "pod:default/high", wait=1).text
+    assert "It needs 4" in text
+    assert "fits on no node" not in text
+
+
 def test_a_wait_is_that_of_the_shown_step_and_only_its_diagnosis_asks_for_fixes(admin_client):
     cluster = create_settled(a_pod("huge", "99"))
     assert send_edit(admin_client, "delete-pod", "pod:default/huge")["ok"]
