@@ -6,10 +6,12 @@ from dataclasses import replace
 from scheduler.analysis.causes import Remedy, RiskLevel
 from scheduler.analysis.caveats import Level, format_parts, format_title, list_texts
 from scheduler.analysis.workload_changes import list_waiting
-from scheduler.analysis.workloads import find_failing, summarize_workloads
+from scheduler.analysis.workloads import find_failing, find_top_owner, is_workload, summarize_workloads
 from scheduler.engine.errors import PodiumError
-from scheduler.engine.formatting import count, list_some
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.formatting import count, join_sentences, list_some
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_active
 from scheduler.fixes.execution import apply_edits
 from scheduler.fixes.original_rules import find_breaches
 from scheduler.what_if.assessment import Assessment
@@ -23,7 +25,7 @@ from scheduler.what_if.result import (
     describe_launches,
     merge_by_owner,
 )
-from scheduler.what_if.run import Run
+from scheduler.what_if.run import Run, needs_copy
 from scheduler.what_if.unchecked import judge_later_effects
 
 
@@ -33,6 +35,17 @@ def _start_run(baseline: Baseline, remedies: Iterable[Remedy], seed: int = 0) ->
     apply_edits(run.after, (edit for remedy in remedies for edit in remedy.edits), lambda command: run.apply([command]))
     run.settle()
     return run
+
+
+def _find_unsimulated(run: Run, absent: Iterable[ObjectKey]) -> set[ObjectKey]:
+    """Return the top-level owners that have lost pods, and whose controller is not simulated or not in the input.
+
+    `absent` are the owners that have no pod at the end.
+    """
+    before = run.before
+    deleted = (pod for key in run.deleted if (pod := before.pod(key)))
+    owners = {find_top_owner(before, get_key("Pod", pod)) for pod in deleted if needs_copy(before, pod)}
+    return owners | {key for key in absent if is_workload(key) and before.cluster.get(*key) is None}
 
 
 def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) -> Remedy:
@@ -46,39 +59,53 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
         run = _start_run(baseline, [remedy])
     except PodiumError:
         return remedy
-    after, keys = summarize_workloads(run.after), list(dict.fromkeys(keys))
-    summaries = [after[key] for key in keys if key in after]
-    if not summaries or run.is_exhausted:
+    if run.is_exhausted:
         return remedy
+    after, keys = summarize_workloads(run.after), list(dict.fromkeys(keys))
+    unsimulated = _find_unsimulated(run, (key for key in keys if key not in after))
+    unknown = list_some(format_title(key) for key in keys if key in unsimulated)
+    gap = unknown and f"The effect on {unknown} is unknown: the input is not enough to simulate that."
+    keys = [key for key in keys if key not in unsimulated]
+    summaries = [after[key] for key in keys if key in after]
+    if not summaries:
+        return replace(remedy, result=gap) if gap else remedy
     scheduled = sum(min(summary.scheduled, summary.needed) for summary in summaries)
     desired = sum(summary.needed for summary in summaries)
     pending = sum(len(list_waiting(summary)) for summary in summaries)
     is_refused = any(find_failing(run.after, summary.key) for summary in summaries)
-    absent = [key for key in keys if key not in after]
-    omitted = [key for key in absent if key[0] != "Pod" and baseline.state.cluster.get(*key) is None]
-    gone = len(absent) - len(omitted)
+    absent = (run.before.cluster.get(*key) for key in keys if key not in after)
+    gone = sum(isinstance(found, Pod) and is_active(found) for found in absent)
     works = scheduled >= desired and not (pending or is_refused or gone)
     if not works and any(edit.key in run.after.ignored_workloads for edit in remedy.edits):
         return remedy  # its controller was not simulated
     result = f"{scheduled:,} of {count(desired, 'replica')} would be scheduled"
-    result = f"In {len(summaries):,} workloads, {result}" if len(summaries) > 1 else result
+    if len(summaries) > 1:
+        result = f"In {len(summaries):,} workloads, {result}"
+    elif gap:
+        result = f"In {format_title(summaries[0].key)}, {result}"
     rest = f"; {pending:,} Pending" if pending else "; pods would still be refused" if is_refused else ""
     rest += f"; nothing would recreate {count(gone, 'pod')}" if gone else ""
     remedy = replace(remedy, workload=summaries[0].key)
     whole = Assessment(baseline, run).finish().result
     result += f" if {added}" if (added := describe_launches(whole.launches)) else ""
     if not works:
-        return replace(remedy, result=f"{result}{rest}.", works=False)
+        return replace(remedy, result=join_sentences(f"{result}{rest}.", gap), works=False)
     breaches = find_breaches(run.before, run.after, filter(None, map(run.after.pod, run.bound)))
     remedy = remedy.add_drawbacks([breach.text for breach in breaches])
-    if harmed := [other for other in whole.workloads if other.status in FAILING and other.key not in keys]:
+    others = (
+        other
+        for other in whole.workloads
+        if other.key not in keys and find_top_owner(run.before, other.key) not in unsimulated
+    )
+    if harmed := [other for other in others if other.status in FAILING]:
         names = list_some([f"{format_title(other.key)} would be {other.status}" for other in merge_by_owner(harmed)])
         risk: RiskLevel = "destructive" if remedy.risk == "destructive" else "high"
-        return replace(remedy, result=f"{result}, but {names}.", risk=risk)
+        return replace(remedy, result=join_sentences(f"{result}, but {names}.", gap), risk=risk)
+    if gap:
+        return replace(remedy, result=f"{result}. {gap}")
     caveats = report_autoscalers(baseline, run).caveats if whole.launches else []
     caveats += judge_later_effects(run.before, run.after)
-    doubts = [f"The input lacks {list_some(map(format_title, omitted))}."] if omitted else []
-    doubts += [own.cause for own in whole.workloads if own.status == "unknown"]
+    doubts = [own.cause for own in whole.workloads if own.status == "unknown"]
     if doubts := doubts + list_texts(caveats, Level.UNKNOWN):
         return replace(remedy, result=f"{result}, but that is unsure. {doubts[0]}")
     return replace(remedy, result=f"{result}.", works=True)
