@@ -184,10 +184,13 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
 
 
 def describe_absent_nodes(state: SimulationState, pods: Iterable[Pod]) -> str:
-    """Say which of these pods name a node that the cluster lacks. Return "" if none does."""
+    """Say which of these pods name a node that the cluster lacks, and what to do. Return "" if none does."""
     nodes = {node.name for node in state.objects("Node")}
     strays = [pod for pod in pods if pod.node_name and pod.node_name not in nodes and not pod.is_finished]
     if not strays or omits_nodes(state):
         return ""
     names, absent = sorted(pod.key for pod in strays), sorted({pod.node_name for pod in strays})
-    return f"Bound to a missing node ({list_names(absent)}): {list_names(names)}. Check `nodeName`."
+    return (
+        f"Bound to a missing node ({list_names(absent)}): {list_names(names)}. "
+        "Add that node, or create the pod without `nodeName`."
+    )

@@ -76,7 +76,7 @@ _WORDINGS = {  # in the order in which the default profile has run its filters s
 _POD_WORDINGS = {
     ReasonCode.UNBOUND_CLAIM: _Wording("a PersistentVolumeClaim of the pod is not bound", _CLAIM_EVENTS),
     ReasonCode.CLAIM_NOT_FOUND: _Wording(
-        "its claim{claim} does not exist", "Compare claimName with the claims in the pod's namespace."
+        "its claim{claim} does not exist", "Create it in the pod's namespace, or correct claimName."
     ),
     ReasonCode.CLAIM_DELETING: _Wording(
         "its claim{claim} is being deleted", "Check who deleted that claim, and whether anything recreates it."

@@ -159,7 +159,7 @@ EVENT_REASONS = {
         "FailedResourceClaimCreation",
         _FAULT,
         "cannot get its ResourceClaim",
-        "Check the ResourceClaimTemplate or the quota that the message names.",
+        "Create the ResourceClaimTemplate, or check the quota, that the message names.",
     ),
     # The kubelet, about pods
     **_classify("Pulling", _PROGRESS, "is pulling its image"),
@@ -174,7 +174,7 @@ EVENT_REASONS = {
         "FailedToRetrieveImagePullSecret",
         _ECHO,
         "lacks an image pull Secret",
-        "Check that it exists in the pod's namespace.",
+        "If the pod's namespace lacks it, create it or correct imagePullSecrets.",
     ),
     **_classify(
         "Unhealthy", _RETRY, "fails a probe", "Check the probe's path, port and timing, and the container's log."

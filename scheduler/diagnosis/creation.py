@@ -40,6 +40,7 @@ from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.state.clone_claims import passes_on_claims
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import measure_creation_delay
+from scheduler.engine.state.listing import is_hand_written, is_omitted
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet
@@ -53,16 +54,17 @@ _ADVICE: dict[str, str] = {
         "Check the pod template for them, and the namespace for a LimitRange with defaults."
     ),
     "LimitRange": "Compare the containers' requests and limits with the LimitRange.",
-    "PriorityClass": "Compare priorityClassName with the cluster's PriorityClasses.",
-    "RuntimeClass": "Compare runtimeClassName with the cluster's RuntimeClasses.",
-    "ServiceAccount": "Compare serviceAccountName with the ServiceAccounts in this namespace.",
     "ResourceQuota": "Check its PriorityClass, which needs a ResourceQuota with that scope in the namespace.",
     "Webhook": "Compare the pod template with what the webhook demands.",
     "ValidatingAdmissionPolicy": "Compare the pod template with what the policy demands.",
-    "Service": (
-        "Check the webhook's Service and pods, and whether a removed add-on left its webhook configuration behind."
-    ),
     "Namespace": "Compare the pod template's securityContext with what the message asks for.",
+}
+_ADVICE_IF_MISSING = {
+    "PriorityClass": "Create the PriorityClass, or correct priorityClassName.",
+    "RuntimeClass": "Create the RuntimeClass, or correct runtimeClassName.",
+    "ServiceAccount": "Create the ServiceAccount in this namespace, or correct serviceAccountName.",
+    "Service": "Restore the webhook's Service and pods. If its add-on was removed, delete its webhook configuration.",
+    "Namespace": "Create the namespace, or correct its name.",
 }
 _EXISTING_POD = re.compile(r'pods "([^"]+)" already exists')
 CONTROLLER_DUE = "controller-due"
@@ -268,7 +270,10 @@ def trace_rejection(
     if party.key[0] == "Service" and (deeper := _trace_service(evidence, party)):
         return deeper.prepend(*path, Link(party.text, subject=party.key))
     advice = _ADVICE.get(rejection.code) or _ADVICE.get(party.key[0], "")
-    if "failed calling webhook" in str(rejection) and party.role != "missing":
+    if party.role == "missing" and party.key[0] in _ADVICE_IF_MISSING:
+        is_known = is_reported or is_hand_written(evidence.state) or not is_omitted(evidence.state, *party.key)
+        advice = _ADVICE_IF_MISSING[party.key[0]] if is_known else f"Add the {party.key[0]} objects to the input."
+    elif "failed calling webhook" in str(rejection):
         advice = _UNREACHABLE_WEBHOOK
     predicate = "does not exist" if party.role == "missing" else "refuses pods"
     predicate = "is exhausted" if rejection.code is RejectionCode.QUOTA_EXCEEDED else predicate

@@ -176,7 +176,7 @@ def _trace_readiness(evidence: Evidence, pool: NodePool, message: str) -> RootCa
         if failing.reason == CLASS_NOT_FOUND:
             names = list_names(sorted(found.name for found in evidence.state.objects(class_key[0])))
             text = f"{format_key(class_key)} does not exist{f'; the input has {names}' if names else ''}."
-            advice = "Karpenter adds no node from this pool. Compare its nodeClassRef with the cluster's node classes."
+            advice = "Karpenter adds no node from this pool. Create its node class, or correct its nodeClassRef."
             title = f"{title}: {format_key(class_key)} does not exist"
             return replace(cause, text=text, advice=advice, title=title, path=cause.chain)
         if node_class and (deeper := evidence.follow(class_key)):

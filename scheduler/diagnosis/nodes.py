@@ -340,9 +340,9 @@ def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
     if not is_known:
         advice = "Add the nodes to the input, to see whether it exists and is healthy."
     elif evidence.find_pinning_owner(pod):
-        advice = "Check nodeName in the pod template."
+        advice = "Correct or remove nodeName in the pod template."
     elif pod.status is None:
-        advice = "Check the pod's nodeName."
+        advice = "Add that node, or create the pod without nodeName."
     else:
         advice = "kube-controller-manager deletes such a pod within a minute. If it does not, read its log."
     state = "does not exist" if is_known else "is not in the input"

@@ -39,6 +39,7 @@ from scheduler.engine.objects.pods import is_daemon
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.plugins.dynamic_resources.plan import get_plan
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.requests import is_extended_resource, pod_requests
 from scheduler.engine.values.taints import first_untolerated
@@ -401,9 +402,12 @@ def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
     """Return the cause for a pod that the scheduler holds back, with `message`, until its ResourceClaim exists."""
     owner, link = evidence.find_owner(pod), Link(f"The scheduler holds it back: {message}.", "simulated")
     title, known = f"{format_key(owner)} waits for a ResourceClaim", classify_event("FailedResourceClaimCreation")
+    names = filter(None, (claim.resource_claim_name for claim in pod.spec.resource_claims or ()))
     cause = RootCause(
         link.text,
-        "Compare the claim's name with the ResourceClaims in its namespace.",
+        "Create the claim, or correct its name."
+        if any(is_missing(evidence.state, "ResourceClaim", namespace_of(pod), name) for name in names)
+        else "Compare the claim's name with the ResourceClaims in its namespace.",
         code="claim-for-devices",
         subject=owner,
         title=title,
@@ -414,6 +418,8 @@ def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
         if evidence.state.cluster.get(*key) is None and is_from_cluster(pod):
             title = f"{format_key(key)} is not in the input"
             advice = "Compare resourceClaimTemplateName with the templates in its namespace."
+            if is_missing(evidence.state, *key):
+                title, advice = f"{format_key(key)} does not exist", "Create it, or correct resourceClaimTemplateName."
             return RootCause(f"{title}.", advice, code=cause.code, subject=key, title=title, path=(link,))
     for event in evidence.reports.list_events("Pod", pod):
         if event.reason == "FailedResourceClaimCreation":

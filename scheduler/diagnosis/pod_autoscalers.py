@@ -10,7 +10,7 @@ from scheduler.fixes.kubectl import format_kubectl
 
 _ADVICE = {
     "missing request": "Check that every container of the pods, sidecars included, has a request for that resource.",
-    "FailedGetScale": "Check its scaleTargetRef.",
+    "FailedGetScale": "If its target does not exist, create it or correct scaleTargetRef.",
     "AmbiguousSelector": "Check which autoscalers select these pods: only one may.",
 }
 

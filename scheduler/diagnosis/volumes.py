@@ -68,7 +68,7 @@ def _trace_missing_claim(evidence: Evidence, pod: Pod, key: ObjectKey) -> Iterat
     """Yield the cause for a claim that the input lacks. If it may exist, the pod's own Warnings say more."""
     cause = RootCause("", code="claim-missing", subject=key)
     if not is_omitted(evidence.state, *key):
-        text, advice = f"Its claim `{key[2]}` does not exist.", "Compare claimName with the claims in its namespace."
+        text, advice = f"Its claim `{key[2]}` does not exist.", "Create the claim, or correct its name."
         yield replace(cause, text=text, advice=advice, title=f"{format_key(key)} does not exist")
     elif not evidence.list_warnings(get_key("Pod", pod)):
         text, title = f"Its claim `{key[2]}` is not in the input.", f"{format_key(key)} is not in the input"

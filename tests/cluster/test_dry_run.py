@@ -113,7 +113,7 @@ RELEASES = {
     "sidecar": ([deployment("web", 1, cpu=2, namespace="mesh")], "fails", "Insufficient cpu"),
     "denied pods": ([workload("Job", "once", namespace="closed")], "fails", "no pods here"),
     "missing kind": ([THING], "fails", "no matches for kind"),
-    "kind in the release": ([CRD, THING], "fails", "needs its CRD to exist"),
+    "kind in the release": ([CRD, THING], "fails", "Install its CRD first"),
     "new namespace": ([build("v1", "Namespace", "new"), deployment("web", 1, namespace="new")], "ok", "new namespace"),
     "names in the release": (
         [

@@ -1,4 +1,4 @@
-"""Advice that changes an object is a simulated fix. Any other sentence only says what to look at."""
+"""Advice that changes an object is a simulated fix, unless it supplies a named object that does not exist."""
 
 import ast
 import re

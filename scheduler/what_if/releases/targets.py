@@ -50,7 +50,7 @@ def judge_api_versions(assessment: Assessment, contents: Contents) -> Iterator[C
             elif contents.is_helm:
                 cause += " If the chart has its CRD, render it with --include-crds."
             elif not is_built_in(api_version):
-                cause += " kubectl needs its CRD to exist before the apply."
+                cause += " Install its CRD first, in a separate kubectl apply."
             yield Caveat.blocker("api-version", identify_manifest(manifest), cause)
 
 
@@ -97,7 +97,7 @@ def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
         doubt = "Its CRD is in the same release. That works with Argo CD or Flux, but not in one kubectl apply."
         return "" if contents.is_kubectl else doubt
     if contents.is_upgrade and not _are_templates(contents, own):
-        return "Its CRD is not installed, and an upgrade skips a chart's crds/ directory."
+        return "Its CRD is not installed, and an upgrade skips a chart's crds/ directory. Install the CRD first."
     if list_hooks(manifest) or not _are_templates(contents, own):
         return None
     return "Its CRD is in the same release, and looks like a template. Helm needs it in crds/, or installed before."
