@@ -98,6 +98,7 @@ class Constraint:
     a sentence about one and about several rejected nodes; without it `describe_failure` is used. `subject` is the
     plugin's own data for `find_parties`. `parties` is filled in by `find_conflict`. `qualifier` describes the nodes
     that satisfy it, such as "with `example.com/gpu`". `explain` words it as the cause, if the plugin's hooks do not.
+    `describe_loss` takes rejected rows, and says which of those nodes have lost what it needs, or returns "".
     """
 
     plugin: str
@@ -110,6 +111,7 @@ class Constraint:
     qualifier: str = ""
     explain: Callable[[CycleContext, CauseQuery], Statement] | None = field(default=None, repr=False)
     summary: str = ""  # a few plain words beside each rejected node, such as "lacks disk=ssd"
+    describe_loss: Callable[[Int64Array], str] | None = field(default=None, repr=False)
 
     @property
     def rows(self) -> BoolArray:

@@ -73,14 +73,26 @@ def state_cause(
     elif narrowing.level is Distance.IN_USE and is_daemon(cycle.pod.pod) and lacks_priority(cycle, rows):
         text = f"{found.text} It can run only there, and its priority ({cycle.pod.priority:,}) is too low to preempt."
         found = replace(found, text=text, setting="priorityClassName")
-    # A node that is only unavailable belongs to the cause. One that is reserved for others is an aside.
     is_lost = np.array([name in lost for name in cycle.snapshot.names]) if lost else False
+    found = replace(found, text=join_sentences(found.text, _describe_loss(narrowing, is_lost)))
+    # A node that is only unavailable belongs to the cause. One that is reserved for others is an aside.
     for group in _find_spare_nodes(narrowing, is_lost)[:1]:
         spare = f"It would fit, but {describe_groups(cycle, [group])}."
         if group.level is Distance.UNAVAILABLE and not found.setting:
             return replace(found, text=f"{found.text} {spare}")
         return replace(found, detail=join_sentences(found.detail, spare))
     return found
+
+
+def _describe_loss(narrowing: Narrowing, omitted: BoolArray | bool) -> str:
+    """Say which nodes have lost something that the pod needs, among those that would otherwise be meant for it."""
+    for constraint in narrowing.constraints:
+        if constraint.describe_loss:
+            others = (item.distances >= Distance.TOO_SMALL for item in narrowing.constraints if item is not constraint)
+            rows = ~np.logical_or.reduce([~constraint.rows | omitted, *others])
+            if text := constraint.describe_loss(np.flatnonzero(rows)):
+                return text
+    return ""
 
 
 def _name_collisions(cycle: Cycle, statement: Statement, deciding: Sequence[Constraint]) -> Statement:

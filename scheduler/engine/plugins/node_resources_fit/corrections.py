@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from scheduler.engine.admission.limit_ranges import get_resources
-from scheduler.engine.formatting import format_amount
+from scheduler.engine.formatting import format_amount, list_names
 from scheduler.engine.framework import CycleContext, Int64Array
-from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Put, node_patch, pod_patch
+from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Patch, Put, node_patch, pod_patch
 from scheduler.engine.framework.fixes.requests import amount_of, get_request, list_containers
 from scheduler.engine.framework.fixes.selectors import MAX_CHECKED_NODES
 from scheduler.engine.framework.fixes.typos import find_intended
 from scheduler.engine.objects import Node, Pod
+from scheduler.engine.plugins.node_resources_fit.lost_resources import Loss, find_losses, has_device_mark, is_huge_pages
 from scheduler.engine.values.requests import CPU, MEMORY, is_extended_resource
 
 _UNIT_SLIPS = {CPU: (1000, 50_000, 4), MEMORY: (1024, 2**30, 8)}
@@ -19,7 +20,8 @@ _UNIT_SLIPS = {CPU: (1000, 50_000, 4), MEMORY: (1024, 2**30, 8)}
 largest node it must be."""
 _MEMORY_PER_MILLICORE = 2**28 // 1000
 """A container with less than 256Mi for each CPU hardly means whole CPUs, even if nodes of that size exist."""
-_ACCELERATOR_LABELS = ("accelerator", "gke-accelerator", "instance-gpu-count", "pci-10de.present", "gpu")
+_PLUGIN_NOTE = "Check its pod's log and tolerations, the driver, and the container runtime."
+_PAGES_NOTE = "Set them aside in the kernel, then restart the kubelet. They come out of its allocatable memory."
 
 
 def suggest_corrections(cycle: CycleContext, rows: Int64Array) -> Iterator[Fix]:
@@ -31,18 +33,20 @@ def suggest_corrections(cycle: CycleContext, rows: Int64Array) -> Iterator[Fix]:
         nodes = [columns.nodes[row] for row in small[:MAX_CHECKED_NODES].tolist()]
         if nodes and resource in _UNIT_SLIPS:
             yield from _correct_unit(pod, resource, largest)
+        elif largest:
+            short = rows[(allocatable - columns["requested", resource])[rows] < asked]
+            if losses := [loss for loss in find_losses(cycle, resource, short) if loss.amount >= asked]:
+                yield _restore_losses(resource, losses[:MAX_CHECKED_NODES])
         elif nodes and is_extended_resource(resource):
-            renamed = [] if largest else list(_correct_name(pod, resource, nodes))
-            yield from renamed or _restore_device(resource, asked, nodes, is_offered=largest > 0)
-        elif nodes and resource.startswith("hugepages-") and not largest:
+            yield from list(_correct_name(pod, resource, nodes)) or _restore_device(resource, asked, nodes)
+        elif nodes and is_huge_pages(resource):
             title = f"Reserve **{format_amount(resource, asked)}** of `{resource}` on `{nodes[0].name}`"
-            note = "Set them aside in the kernel, then restart the kubelet. They come out of its allocatable memory."
             yield Fix(
                 "huge-pages",
                 title,
                 node_patch(nodes[0].name, *_advertise(nodes[0], resource, asked)),
                 Effort.NODE,
-                note=note,
+                note=_PAGES_NOTE,
             )
 
 
@@ -96,34 +100,33 @@ def _correct_name(pod: Pod, resource: str, nodes: list[Node]) -> Iterator[Fix]:
         yield Fix("resource-name", title, edits, Effort.GROW, -1, note=note)
 
 
-def _restore_device(resource: str, asked: int, nodes: list[Node], *, is_offered: bool) -> Iterator[Fix]:
+def _restore_losses(resource: str, losses: list[Loss]) -> Fix:
+    names = list_names(loss.node.name for loss in losses)
+    edits = tuple(Patch(("Node", "", node.name), (*_advertise(node, resource, amount),)) for node, amount, _ in losses)
+    if is_huge_pages(resource):
+        amounts = {format_amount(resource, loss.amount) for loss in losses}
+        title = f"Reserve {f'**{amounts.pop()}** of ' if len(amounts) == 1 else ''}`{resource}` on {names}"
+        return Fix("huge-pages", title, edits, Effort.NODE, note=_PAGES_NOTE, aim=Aim.CAUSE)
+    is_partial = all(amount_of(loss.node.allocatable.get(resource), resource) for loss in losses)
+    title = f"Repair the device plugin on {names}, so that it advertises `{resource}`"
+    title = f"Repair the unhealthy `{resource}` devices on {names}" if is_partial else title
+    return Fix("device-plugin", title, edits, Effort.NODE, note=_PLUGIN_NOTE, aim=Aim.CAUSE)
+
+
+def _restore_device(resource: str, asked: int, nodes: list[Node]) -> Iterator[Fix]:
     """Yield a fix for the device plugin of a node that evidently has the device and does not advertise it."""
     for node in nodes:
         capacity = (node.status and node.status.capacity) or {}
         is_unhealthy = amount_of(capacity.get(resource), resource) >= asked
         if is_unhealthy or (
-            not is_offered
-            and not amount_of(capacity.get(resource), resource)
-            and (resource in capacity or _has_device_mark(node, resource))
+            not amount_of(capacity.get(resource), resource)
+            and (resource in capacity or has_device_mark(node, resource))
         ):
             verb = "Repair" if resource in capacity else "Install or repair"
             title = f"{verb} the device plugin on `{node.name}`, so that it advertises `{resource}`"
-            note = "Check its pod's log and tolerations, the driver, and the container runtime."
             edits = node_patch(node.name, *_advertise(node, resource, asked))
-            yield Fix("device-plugin", title, edits, Effort.NODE, note=note, aim=Aim.CAUSE)
+            yield Fix("device-plugin", title, edits, Effort.NODE, note=_PLUGIN_NOTE, aim=Aim.CAUSE)
             return
-
-
-def _has_device_mark(node: Node, resource: str) -> bool:
-    """Return whether a taint or a label says that the node has this kind of device."""
-    vendor, _, device = resource.partition("/")
-    keys = [key for key, value in node.labels.items() if value.lower() not in ("false", "none", "0")]
-    family = device.partition("-")[0]  # as in mig-1g.5gb
-    return any(
-        (key.startswith(f"{vendor}/") and family in key.partition("/")[2])
-        or (device == "gpu" and key.rpartition("/")[2] in _ACCELERATOR_LABELS)
-        for key in (*keys, *(taint.key for taint in node.taints))
-    )
 
 
 def _advertise(node: Node, resource: str, amount: int) -> Iterator[Put]:
@@ -132,3 +135,6 @@ def _advertise(node: Node, resource: str, amount: int) -> Iterator[Put]:
     yield Put(("status", "capacity", resource), text)
     if node.status and node.status.allocatable is not None:
         yield Put(("status", "allocatable", resource), text)
+        if is_huge_pages(resource):
+            memory = max(amount_of(node.allocatable.get(MEMORY), MEMORY) - amount, 0)
+            yield Put(("status", "allocatable", MEMORY), format_amount(MEMORY, memory))

@@ -113,11 +113,10 @@ def explain_shortage(cycle: CycleContext, query: CauseQuery) -> Statement:
         figures.append(Figure("total-free", resource, total))
     elif len(holders) == 1 == query.rows.sum() and _is_to_blame(cycle, holders[0], resource):
         supply += f", because of {name_object(holders[0].key)}"
-    if kind == "allocatable":
+    if kind == "allocatable" and not is_extended_resource(resource):
         node = cycle.snapshot.columns.nodes[int((capacity.allocatable * query.rows).argmax())]
         if installed := find_sufficient_capacity(node, capacity):
-            rest = "unhealthy" if is_extended_resource(resource) else "reserved"
-            supply += f": `{node.name}` has a capacity of {installed}, but the rest is {rest}"
+            supply += f": `{node.name}` has a capacity of {installed}, but the rest is reserved"
     origin = next((one.text for one in query.constraint.parties if one.role == "source" and one.key[0] != "Node"), "")
     return Statement(join_sentences(f"{query.subject} needs {asked} {resource}.", f"{supply}.", origin), tuple(figures))
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from fractions import Fraction
+from functools import partial
 from math import ceil
 
 import numpy as np
@@ -34,6 +35,7 @@ from scheduler.engine.plugins.node_resources_fit.explanation import (
     find_sufficient_capacity,
     short_name,
 )
+from scheduler.engine.plugins.node_resources_fit.lost_resources import describe_losses, find_losses
 from scheduler.engine.values.quantity import parse, read_quantities
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, PODS, is_extended_resource
 
@@ -52,8 +54,23 @@ def build_constraint(cycle: CycleContext, reason: Reason, capacity: FreeCapacity
     if (distances >= Distance.UNEQUIPPED).any():
         qualifier = f"with {resource}"
     return Constraint(
-        reason.code.plugin, reason, label, distances, subject=capacity, qualifier=qualifier, explain=explain_shortage
+        reason.code.plugin,
+        reason,
+        label,
+        distances,
+        subject=capacity,
+        qualifier=qualifier,
+        explain=explain_shortage,
+        describe_loss=None if resource in _BASIC else partial(_describe_loss, cycle, capacity),
     )
+
+
+def _describe_loss(cycle: CycleContext, capacity: FreeCapacity, rows: Int64Array) -> str:
+    """Name the nodes that could hold the request with what they have lost. If all have, a party says so."""
+    if not capacity.allocatable.any():
+        return ""
+    losses = find_losses(cycle, capacity.resource, rows)
+    return describe_losses(capacity.resource, [loss for loss in losses if loss.amount >= capacity.asked])
 
 
 def find_parties(cycle: CycleContext, query: PartyQuery) -> Iterator[Party]:
@@ -68,8 +85,12 @@ def find_parties(cycle: CycleContext, query: PartyQuery) -> Iterator[Party]:
         yield from _explain_request(cycle, resource)
     else:
         yield from _explain_absence(cycle, capacity, query)
-    if resource not in _BASIC:
+    if resource in _BASIC:
+        return
+    if not capacity.allocatable.any():
         yield from _find_unhealthy_devices(cycle, capacity)
+    elif losses := find_losses(cycle, resource, np.flatnonzero(capacity.short)):
+        yield Party(("Node", "", losses[0].node.name), "source", describe_losses(resource, losses))
 
 
 def _get_amount(info: PodInfo, resource: str) -> int:
