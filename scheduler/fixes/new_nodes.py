@@ -7,13 +7,14 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.formatting import format_resource
+from scheduler.engine.formatting import format_resource, list_names
 from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.fixes.change import Candidate, Fix, add_nodes
 from scheduler.engine.framework.fixes.node_models import clone_node, describe_model, rank_model
 from scheduler.engine.framework.taint_sources import is_control_plane_taint, is_temporary_taint
 from scheduler.engine.plugins.dynamic_resources.explanation import could_allocate
 from scheduler.engine.plugins.dynamic_resources.plan import get_plan
+from scheduler.engine.plugins.node_resources_fit.lost_resources import find_losses
 from scheduler.engine.runtime.filtering import find_model_nodes
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.fixes.moving import could_hold
@@ -88,7 +89,16 @@ def _added(cycle: Cycle, row: int, nodes: int) -> Fix:
     node = cycle.snapshot.columns.nodes[row]
     clones = tuple(clone_node(cycle, node, number=number) for number in range(1, nodes + 1))
     model = describe_model(cycle, node)
-    return add_nodes("add-node", f"{model} ({_describe_node(cycle, row)})", clones, nodes - 1, short_node=model)
+    new_node = f"{model} ({_describe_node(cycle, row)})"
+    return add_nodes("add-node", new_node, clones, nodes - 1, _doubt_resources(cycle), short_node=model)
+
+
+def _doubt_resources(cycle: Cycle) -> str:
+    for name in _asked(cycle):
+        losses = find_losses(cycle, name, cycle.snapshot.columns.all_rows)
+        if bare := [loss.node.name for loss in losses if loss.family]:
+            return f"A new node may lack `{name}`, like {list_names(bare)}."
+    return ""
 
 
 def _describe_node(cycle: Cycle, row: int) -> str:
