@@ -69,6 +69,7 @@ from scheduler.what_if.headings import TODAYS_NODES, list_failing_counts, rank_f
 from scheduler.what_if.in_place import list_updated_in_place, were_all_unready
 from scheduler.what_if.node_loss import explain_stranded_pod
 from scheduler.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements, mark_daemon_nodes
+from scheduler.what_if.preemptions import Preemptions
 from scheduler.what_if.result import (
     FAILING,
     UNCHECKED_STARTS,
@@ -116,6 +117,8 @@ class Assessment:
     are assumed to accept a request. `server_judged`: the objects, with their pods, on which a dry run on the API server
     has decided. `blockers`, `unknowns`, `assumptions` and `not_checked` follow from `caveats`.
     """
+
+    _names_preemptors = True
 
     def __init__(self, baseline: Baseline, run: Run, group_by: str = "") -> None:
         self.baseline, self.run, self.group_by = baseline, run, group_by
@@ -181,9 +184,12 @@ class Assessment:
         if self.lost:
             self._explain_stranded_pods()
         workloads, moves = [], []
+        preemptions = Preemptions(run, lambda pod: self.find_owner(self.find_controller(pod)))
         for key, after in self.counts.items():
             before = self.baseline.replicas.get(key) or WorkloadSummary(key)
             workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
+            if run.victims:
+                preemptions.explain(workloads[-1], disrupted.get(key, []), names_preemptors=self._names_preemptors)
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.collect(unknowns.judge_storage_capacity(run))
         self._judge_gangs(workloads)

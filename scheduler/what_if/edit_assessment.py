@@ -87,6 +87,8 @@ class EditAssessment(Assessment):
     `blocked_nodes` are those of the edit's own drain on which a disruption budget keeps a pod.
     """
 
+    _names_preemptors = False  # a forecast has a clause of its own for them
+
     def __init__(
         self, baseline: Baseline, run: Run, edit: Sequence[Event], stuck: Unsimulated, drains: Sequence[Event]
     ) -> None:

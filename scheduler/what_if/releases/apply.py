@@ -23,7 +23,7 @@ from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
 from scheduler.what_if.releases.installation import Installation
 from scheduler.what_if.releases.pod_changes import count_pod_changes, describe_pod_changes
 from scheduler.what_if.releases.rollouts import explain_self_blocking
-from scheduler.what_if.result import Result, WorkloadResult, merge_by_owner
+from scheduler.what_if.result import FAILING, Result, WorkloadResult, merge_by_owner
 from scheduler.what_if.run import Run
 from scheduler.what_if.solver import Solver
 from scheduler.what_if.summary import Summary
@@ -69,9 +69,15 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
         result.add_caveats(Caveat.assumption("room-on-present-nodes", text))
     duration = describe_duration(assessment) if result.verdict == "ok" else ""
     summary = _summarize(assessment, result, installation.dip_causes)
-    result.record_summary(summary.add(duration, _describe_full_nodes(run)))
+    result.record_summary(summary.add(_describe_broken_budgets(result), duration, _describe_full_nodes(run)))
     outcome.assessment = assessment if result.verdict == "fails" else None
     return outcome
+
+
+def _describe_broken_budgets(result: Result) -> str:
+    """Name the workloads that recover from a preemption that their budgets did not allow."""
+    rows = [row for row in merge_by_owner(result.workloads) if row.breaks_budget and row.status not in FAILING]
+    return f"Preemption breaks the disruption budget of {name_workloads(rows)} for a while." if rows else ""
 
 
 def _describe_full_nodes(run: Run) -> str:
