@@ -16,11 +16,13 @@ from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.formatting import age, count, join_sentences, list_names, strip_markup
-from scheduler.engine.objects import ObjectKey, Pod, PriorityClass, Workload
+from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget, PriorityClass, Workload
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.events import Event, InvolvedObject
 from scheduler.engine.objects.pods import has_failed, holds_spare_room, is_active
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
+from scheduler.engine.state.disruption import PodIndex, compute_status
+from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.other_kinds import HIGHEST_USER_PRIORITY
@@ -77,6 +79,7 @@ def explain_absent_pod(evidence: Evidence, name: str) -> AbsentPod | None:
         f"Pod `{name}` is gone:{when} it was {removal.how}.",
         removal.detail,
         _describe_preemptor(evidence, removal),
+        _describe_broken_budget(evidence, removal),
         _describe_protected(evidence, removal),
         "" if owner[0] == "Pod" else _describe_return(evidence, owner),
     )
@@ -105,6 +108,38 @@ def _advise_on_priorities(evidence: Evidence, disruption: _Disruption) -> str:
         f"Check which of the two should wait: the victim's priority was below {level}, "
         "and the preemptor's preemptionPolicy is not Never."
     )
+
+
+def _describe_broken_budget(evidence: Evidence, disruption: _Disruption) -> str:
+    """Name a budget that was there to protect the victim and is now broken by preemption, or return ""."""
+    owner = find_named_owner(evidence, disruption.pod)
+    broken = evidence.remember(("broken budgets", owner), lambda: list(_list_broken_budgets(evidence, owner)))
+    for budget, healthy, required in broken if disruption.node else ():
+        if (get_created_us(budget) or 0) <= (disruption.report.at_us or 0):
+            return (
+                f"PodDisruptionBudget `{budget.name}` did not hold ({healthy:,} healthy, {required:,} needed): "
+                "preemption honours a budget only if it can."
+            )
+    return ""
+
+
+def _list_broken_budgets(evidence: Evidence, owner: ObjectKey) -> Iterator[tuple[PodDisruptionBudget, int, int]]:
+    """Yield the budgets, with their healthy and required pods, that the victims' Pending replacements alone break."""
+    state, summary = evidence.state, evidence.workloads.get(owner)
+    if summary is None or not any(state.objects("PodDisruptionBudget")):
+        return
+    api, index = EvictionApi(state), PodIndex(state)
+    victims = {(item.pod, item.uid) for item in _group_disruptions(evidence)[owner] if item.node}
+    waiting = [pod for pod in summary.pending if any(_list_replaced(evidence, pod.key))]
+    covering = [budget for pod in waiting[: len(victims)] for budget in api.find_budgets(pod).values()]
+    for budget in {budget.name: budget for budget in covering}.values():
+        status = compute_status(state, budget, index)
+        expected, healthy, required = (
+            read_field(number, int, 0)
+            for number in (status.expected_pods, status.current_healthy, status.desired_healthy)
+        )
+        if healthy < required and 0 <= expected - covering.count(budget) < required:
+            yield budget, healthy, required
 
 
 def _describe_protected(evidence: Evidence, disruption: _Disruption) -> str:
@@ -165,7 +200,9 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
         subject, source = evidence.find_owner(pod), links[0].text
         title = f"{format_key(subject)} lost a pod to preemption"
     text = join_sentences(
-        source, f"A victim's replacement (priority {pod.priority:,}) fits nowhere: {conflict.summary}."
+        source,
+        f"A victim's replacement (priority {pod.priority:,}) fits nowhere: {conflict.summary}.",
+        _describe_broken_budget(evidence, preemption),
     )
     cause = RootCause(text, code="displaced", subject=subject, title=title, path=links)
     preemptor = evidence.state.pod(preemption.preemptor)

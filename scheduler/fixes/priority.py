@@ -7,13 +7,14 @@ from scheduler.engine.objects import PriorityClass
 from scheduler.engine.objects.pods import holds_spare_room, is_daemon
 from scheduler.fixes.near_misses import NearMisses
 
+RAISE_PRIORITY = "priority"
 WAYS = 3
 HIGHEST = 1_000_000_000
 """The highest priority of a user-defined PriorityClass. Higher values are reserved for the system."""
 
 
 def higher_priority(near: NearMisses) -> list[Candidate]:
-    """Suggest existing higher PriorityClasses, lowest first, or else new ones just above running pods' priorities."""
+    """Suggest existing higher PriorityClasses, lowest first, then priorities above the pods that those spare."""
     cycle, pod = near.cycle, near.cycle.pod
     if not near.may_preempt or holds_spare_room(pod.pod):  # a placeholder has to stay below real work
         return []
@@ -23,8 +24,16 @@ def higher_priority(near: NearMisses) -> list[Candidate]:
     lowest = max([pod.priority, *placed[:1]])  # a class that outranks no running pod preempts none
     higher = [one for one in _classes(near) if lowest < one.value <= HIGHEST]
     known = [_of_class(near, one) for one in higher[:WAYS]]
-    levels = [one + 1 for one in placed if pod.priority <= one < HIGHEST][:WAYS]
-    return [tuple(known or [_of_new_class(near, one) for one in levels])] if known or levels else []
+    reached = max([pod.priority, *(one.value for one in higher[:WAYS])])
+    levels = [one + 1 for one in placed if reached <= one < HIGHEST]
+    levels = sorted({*levels[:1], *levels[-1:]}) if known else levels[:WAYS]
+    further = [_reach_level(near, higher, level) for level in levels]
+    return [(*known, *further)] if known or levels else []
+
+
+def _reach_level(near: NearMisses, classes: list[PriorityClass], level: int) -> Fix:
+    existing = next((one for one in classes if one.value >= level), None)
+    return _of_class(near, existing) if existing else _of_new_class(near, level)
 
 
 def _is_below(near: NearMisses) -> bool:
@@ -67,7 +76,7 @@ def _raised(near: NearMisses, name: str, value: int, title: str, first: tuple[Ed
     aim = Aim.CAUSE if is_daemon(pod) else Aim.REMEDY  # a DaemonSet needs a priority to get onto full nodes
     running = (info.pod for node in near.cycle.snapshot.infos for info in node.pods)
     outranked = [other for other in running if pod.priority <= other.priority < value]
-    kind = "preempt" if outranked and all(map(holds_spare_room, outranked)) else "priority"
+    kind = "preempt" if outranked and all(map(holds_spare_room, outranked)) else RAISE_PRIORITY
     return Fix(kind, title, (*first, *pod_patch(pod, *puts)), Effort.EVICT, 1, aim=aim)
 
 
