@@ -277,6 +277,8 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
     protected = [
         pod for pod in evicted if forbids_disruption(pod, state.now_us) or pod.annotations.get(SAFE_TO_EVICT) == "false"
     ]
+    victims = {move.pod for move in result.preempted}  # they rank below the pod's priority after the fix
+    higher = [other for other in evicted if other.priority > pod.priority and other.key not in victims]
     if placeholders:
         yield Risk(Level.LOW, f"Preempts {count(len(placeholders), 'placeholder')}, which leaves less spare room.")
     if erased := list_names(pod.key for pod in evicted if pod in scratch):
@@ -286,7 +288,7 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
     for level, text, pods in (
         (Level.DESTRUCTIVE, "Removes {}, which no controller recreates.", [one for one in lost if is_orphan(one)]),
         (Level.DESTRUCTIVE, "Removes {} with no running replacement.", [one for one in lost if not is_orphan(one)]),
-        (Level.HIGH, "Evicts {} despite a higher priority.", [one for one in evicted if one.priority > pod.priority]),
+        (Level.HIGH, "Evicts {} despite a higher priority.", higher),
         (Level.HIGH, "Interrupts {}, which counts against the Job's backoffLimit.", jobs),
         (Level.HIGH, "Evicts {} despite an annotation against eviction.", protected),
         (Level.MEDIUM, "Evicts {}.", [one for one in evicted if one not in lost]),
