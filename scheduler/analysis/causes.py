@@ -92,6 +92,7 @@ class Remedy:
     drawbacks: tuple[str, ...] = ()
     _original_id: str = field(default="", compare=False)
     scales_down: bool = False
+    raises_priority: bool = False
 
     def __hash__(self) -> int:
         return hash((self.title, self.commands))  # edits can hold mappings

@@ -19,6 +19,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.fewer_replicas import FEWER_REPLICAS
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.placement import find_placement_fixes
+from scheduler.fixes.priority import RAISE_PRIORITY
 from scheduler.fixes.ranking import order_remedies
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.risk_levels import list_drawbacks
@@ -43,7 +44,8 @@ def find_best_fix(finder: ProblemFinder, finding: Finding) -> Tried | None:
 def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool = True) -> list[Tried]:
     """Return the best fix, and one of another kind. Without `wants_two`, only a node's recovery gets a second.
 
-    Fewer replicas are offered whenever they work, beside a change that keeps them all.
+    Fewer replicas are offered whenever they work, beside a change that keeps them all. So is a higher priority
+    for the victims of a preemption.
     If nothing schedules the pods of all the finding's workloads, the fixes are for the first, and their titles say so.
     """
     if (search := find_search(finder, finding)) is None:
@@ -56,6 +58,8 @@ def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool 
                 fixes += filter(None, [search.find_alternative(fixes[0], without=FEWER_REPLICAS)])
             elif fixes[0].fix.kind != FEWER_REPLICAS:
                 fixes += search.find_of_kind(FEWER_REPLICAS)
+            if finding.cause.has(Trait.PREVENTION) and all(tried.fix.kind != RAISE_PRIORITY for tried in fixes):
+                fixes[1:1] = search.find_of_kind(RAISE_PRIORITY)
     return [_relate_to_finding(finder, finding, tried) for tried in fixes]
 
 

@@ -20,6 +20,7 @@ from scheduler.engine.framework.reasons import FitError, decode_fit_error
 from scheduler.engine.objects import ObjectKey
 from scheduler.fixes.fewer_replicas import FEWER_REPLICAS
 from scheduler.fixes.manifest_editor import Lookup, ManifestEditor
+from scheduler.fixes.priority import RAISE_PRIORITY
 from scheduler.fixes.ranking import ORDER, cost
 from scheduler.fixes.risk_levels import ClientRisk, Drawback, Level, deletes_data, list_drawbacks, loses_data
 from scheduler.fixes.scaling_trial import describe_added
@@ -51,6 +52,7 @@ def build_remedy(tried: Tried) -> Remedy:
         is_workaround=bool(drawbacks),
         drawbacks=drawbacks,
         scales_down=tried.fix.kind == FEWER_REPLICAS,
+        raises_priority=tried.fix.kind == RAISE_PRIORITY,
     )
 
 

@@ -31,6 +31,8 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
     usable = [remedy for remedy in remedies if remedy.works is not False and not remedy.is_extra]
     direct = next((remedy for remedy in usable if not remedy.is_workaround), None)
     step, is_preventive = finding.cause.next_step, finding.cause.has(Trait.PREVENTION)
+    if is_preventive and any(remedy.raises_priority for remedy in usable):
+        step = ""  # the tried change takes its place
     others = [remedy for remedy in usable if remedy is not direct]
     if direct or step:  # they say already how to bring a node back
         others.sort(key=lambda remedy: remedy.is_recovery)
@@ -43,7 +45,7 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
     if step and not (direct and direct.works):
         yield Advice("Next", step)
     workarounds = [remedy for remedy in others if remedy.is_workaround]
-    labels = ["Or"] if direct else [name_workaround(finding), "Or"]
+    labels = ["Or"] if direct else [name_workaround(finding) if step else label_change(is_workaround=True), "Or"]
     for label, workaround in zip(labels, workarounds, strict=False):
         yield Advice(label, _summarize_remedy(workaround), workaround)
     for workaround in workarounds[len(labels) :]:

@@ -2,7 +2,20 @@
 
 import pytest
 
-from tests.diagnosis.objects import ago, assigned, budget, event, merge, node, pod, unschedulable
+from tests.diagnosis.objects import (
+    ago,
+    assigned,
+    budget,
+    build,
+    containers,
+    event,
+    labeled,
+    merge,
+    node,
+    pod,
+    unschedulable,
+    workload,
+)
 from tests.diagnosis.waiting_cases import BOUND, FAILURE, PREEMPTION
 from tests.scheduler.commands import run, written
 
@@ -75,3 +88,55 @@ def test_no_priority_is_advised_against_a_system_pod(explain):
 def test_the_retry_stands_below_the_short_answer(explain):
     evidence = explain([node(), unschedulable(cpu="9")], "web").split("\n\n")[1]
     assert evidence.endswith("The pod is retried on a cluster event, or about 5 minutes after its last attempt.")
+
+
+def build_victims(preempted, *others):
+    """Of the three pods of `web`, this many gave way to pods of priority 5,000, and wait. Each node holds one pod."""
+    spec = containers(resources={"requests": {"cpu": "3"}})
+    owner = workload(replicas=3, pod_spec=spec, podManagementPolicy="Parallel")
+    high = build("scheduling.k8s.io/v1", "PriorityClass", "high", namespace="") | {"value": 5000}
+    render = workload("ReplicaSet", "render", preempted, pod_spec=spec | {"priorityClassName": "high"})
+    objects = [owner, high, render, *others]
+    for number in range(3):
+        name, place = f"web-{number}", {"nodeName": f"n{number}", "cpu": "3"}
+        objects.append(node(f"n{number}"))
+        if number >= preempted:
+            objects.append(assigned(name, owner, **place))
+            continue
+        preemptor = assigned(f"render-{number}", render, age=600, priority=5000, priorityClassName="high", **place)
+        record = event(pod(name), "Preempted", f"Preempted by default/render-{number} on node n{number}", 600, "Normal")
+        objects += [labeled(preemptor, {"app": "render"}), record, unschedulable(name, owner, age=600, cpu="3")]
+    return objects
+
+
+@pytest.mark.parametrize(
+    ("preempted", "protection", "is_named"),
+    [
+        (2, budget(maxUnavailable=1), True),
+        (2, budget(minAvailable=2), True),
+        (1, budget(maxUnavailable=1), False),
+        (2, merge(budget(minAvailable=2), metadata={"creationTimestamp": ago(60)}), False),
+        (2, budget(minAvailable=2, selector={"matchLabels": {"app": "render"}}), False),
+    ],
+)
+def test_a_budget_that_the_victims_break_is_named(answer, preempted, protection, is_named):
+    sentence = (
+        "PodDisruptionBudget keep did not hold (1 healthy, 2 needed): preemption honours a budget only if it can."
+    )
+    text = answer(build_victims(preempted, protection), "diagnose")
+    assert (sentence in text) == ("did not hold" in text) == is_named
+
+
+def test_a_budget_that_other_failures_break_is_not_blamed_on_preemption(answer):
+    objects = build_victims(1, budget(maxUnavailable=1))
+    objects[-1] = assigned("web-2", objects[0], ready=False, nodeName="n2", cpu="3")
+    assert "did not hold" not in answer(objects, "diagnose")
+
+
+@pytest.mark.parametrize("command", ["diagnose --fixes", "explain web-0 --fixes"])
+def test_victims_are_offered_a_priority_above_their_preemptors(answer, command):
+    text = answer(build_victims(2), command)
+    assert "Or: Raise priority from 0 to 5,001 (new PriorityClass)." in text
+    assert "Removes default/render-0 and default/render-1 with no running replacement." in text
+    assert "despite a higher priority" not in text
+    assert "Next:" not in text
