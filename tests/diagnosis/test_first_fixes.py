@@ -104,7 +104,9 @@ def test_an_input_without_classes_does_not_show_that_the_cluster_has_none(answer
     assert "If the cluster has none either, install" in answer([node(), a_claim(), USER])
 
 
-@pytest.mark.parametrize(("spec", "labels"), [({}, ["Next", "Also"]), ({"priorityClassName": "low"}, ["Fix", "Next"])])
+@pytest.mark.parametrize(
+    ("spec", "labels"), [({}, ["Workaround", "Or"]), ({"priorityClassName": "low"}, ["Fix", "Or"])]
+)
 def test_a_victim_without_a_class_can_be_preempted_again(capsys, tmp_path, spec, labels):
     victim = objects.pod(age=59, priority=0, **spec)
     preemption = objects.event(victim, "Preempted", "Preempted by default/high on node n1", age=60)
