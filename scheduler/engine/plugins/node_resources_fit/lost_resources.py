@@ -14,7 +14,7 @@ from scheduler.engine.objects.pool_labels import INSTANCE_TYPE, get_pool_name
 from scheduler.engine.values.requests import CPU, is_extended_resource
 
 _ACCELERATOR_LABELS = ("accelerator", "gke-accelerator", "instance-gpu-count", "pci-10de.present", "gpu")
-_PEERS = {"pool": "another node of the same pool", "type": "another node of the same type", "marked": "a similar node"}
+_PEERS = {"pool": "another node of the same pool", "type": "another node of the same type", "similar": "a similar node"}
 
 
 class Loss(NamedTuple):
@@ -64,8 +64,8 @@ def _list_families(node: Node, resource: str) -> list[tuple[str, ...]]:
         return [("pool", pool)] if pool else [("type", machine, size)] if machine else []
     families: list[tuple[str, ...]] = [("pool", pool, machine, size)] if pool and machine else []
     if resource in node.allocatable:
-        families += [("type", machine, size)] if machine else [("pool", pool)] if pool else []
-        families += [("marked",)] if has_device_mark(node, resource) else []
+        families += [("type", machine, size)] if machine else [("pool", pool)] if pool else [("similar", size)]
+        families += [("similar",)] if has_device_mark(node, resource) else []
     return families
 
 
@@ -100,7 +100,7 @@ def describe_losses(resource: str, losses: list[Loss]) -> str:
         sentences.append(f"On {list_names(loss.node.name for loss in unhealthy)}, {devices} unhealthy.")
     if bare:
         families = {loss.family for loss in bare}
-        others = _PEERS[families.pop()] if len(families) == 1 else _PEERS["marked"]
+        others = _PEERS[families.pop()] if len(families) == 1 else _PEERS["similar"]
         nodes = f"{list_names(loss.node.name for loss in bare)} {'have' if bare[1:] else 'has'}"
         cause = "none was set aside at boot" if is_huge_pages(resource) else "no device plugin reports any"
         sentences.append(f"{nodes} no `{resource}`, unlike {others}: {cause}.")
