@@ -271,8 +271,9 @@ def trace_rejection(
         return deeper.prepend(*path, Link(party.text, subject=party.key))
     advice = _ADVICE.get(rejection.code) or _ADVICE.get(party.key[0], "")
     if party.role == "missing" and party.key[0] in _ADVICE_IF_MISSING:
-        is_known = is_reported or is_hand_written(evidence.state) or not is_omitted(evidence.state, *party.key)
-        advice = _ADVICE_IF_MISSING[party.key[0]] if is_known else f"Add the {party.key[0]} objects to the input."
+        if not (is_reported or is_hand_written(evidence.state)) and is_omitted(evidence.state, *party.key):
+            return _trace_omitted(key, party.key)
+        advice = _ADVICE_IF_MISSING[party.key[0]]
     elif "failed calling webhook" in str(rejection):
         advice = _UNREACHABLE_WEBHOOK
     predicate = "does not exist" if party.role == "missing" else "refuses pods"
@@ -284,6 +285,13 @@ def trace_rejection(
     return RootCause(
         text, advice, code="refused", subject=party.key, title=title, source=link.source, path=path, remedies=remedies
     )
+
+
+def _trace_omitted(key: ObjectKey, omitted: ObjectKey) -> RootCause:
+    """Return the cause for a simulated refusal that a real cluster need not share."""
+    title, advice = f"{format_key(omitted)} is not in the input", f"Add the {omitted[0]} objects to the input."
+    text = f"{title}. If the cluster lacks it too, it refuses the pods of {format_key(key)}."
+    return RootCause(text, advice, code="refused", subject=omitted, title=title, source="simulated")
 
 
 def _trace_service(evidence: Evidence, party: Party) -> RootCause | None:

@@ -39,7 +39,9 @@ def test_an_object_that_exists_by_now_is_not_to_be_created(answer):
 @pytest.mark.parametrize("spec", [{"priorityClassName": "high"}, {"runtimeClassName": "vm"}])
 def test_a_class_that_the_input_omits_is_not_to_be_created(answer, spec):
     real = merge(node(), metadata={"uid": str(uuid4())})
-    assert "Create" not in answer([real, workload("Deployment", pod_spec=spec)], "diagnose")
+    text = answer([real, workload("Deployment", pod_spec=spec)], "diagnose")
+    assert "Create" not in text
+    assert "does not exist" not in text
 
 
 @pytest.mark.parametrize("is_listed", [True, False])
