@@ -40,8 +40,8 @@ NO_PLUGIN, NO_POOL = "no device plugin reports any", {"pool": ""}
 @pytest.mark.parametrize(
     ("resource", "other", "model", "ending"),
     [
-        (PAGES, build_node("new", {PAGES: "0"}), {}, "another node of the same pool: none was set aside at boot"),
-        (PAGES, build_node("new", {PAGES: "0"}, **NO_POOL), NO_POOL, "same type: none was set aside at boot"),
+        (PAGES, build_node("new", {PAGES: "0"}), {}, "another node of the same pool: the kubelet found none set aside"),
+        (PAGES, build_node("new", {PAGES: "0"}, **NO_POOL), NO_POOL, "same type: the kubelet found none set aside"),
         (GPU, build_node("new", {GPU: "0"}), {}, f"same pool: {NO_PLUGIN}"),
         (GPU, build_node("new", {}), {}, f"same pool: {NO_PLUGIN}"),
         (GPU, build_node("new", {GPU: "0"}, pool="b"), {}, f"same type: {NO_PLUGIN}"),

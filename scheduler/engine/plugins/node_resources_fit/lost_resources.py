@@ -102,6 +102,6 @@ def describe_losses(resource: str, losses: list[Loss]) -> str:
         families = {loss.family for loss in bare}
         others = _PEERS[families.pop()] if len(families) == 1 else _PEERS["similar"]
         nodes = f"{list_names(loss.node.name for loss in bare)} {'have' if bare[1:] else 'has'}"
-        cause = "none was set aside at boot" if is_huge_pages(resource) else "no device plugin reports any"
+        cause = "the kubelet found none set aside" if is_huge_pages(resource) else "no device plugin reports any"
         sentences.append(f"{nodes} no `{resource}`, unlike {others}: {cause}.")
     return join_sentences(*sentences)
