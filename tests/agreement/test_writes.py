@@ -153,6 +153,15 @@ def test_without_the_last_applied_annotation_only_unread_fields_are_unknown(chan
     assert (result.verdict, list_unknowns(result)) == (verdict, ["uncompared-fields"] * (verdict == "unknown"))
 
 
+@pytest.mark.parametrize(
+    ("present", "wanted", "verdict"), [("a", "a", "ok"), ("a", None, "ok"), ("a", "b", "fails"), (None, "a", "unknown")]
+)
+def test_a_pods_service_account_is_compared_if_the_input_has_it(present, wanted, verdict):
+    plain = merge_patch(RUNNING, {"spec": change_container(args=None)})
+    live, new = (merge_patch(plain, {"spec": {"serviceAccountName": name}}) for name in (present, wanted))
+    assert ask([node("a"), live], "apply", [new], tool="kubectl").verdict == verdict
+
+
 def test_a_copy_of_a_pod_is_not_refused_for_what_admission_added():
     token = change_container(volumeMounts=[{"name": "token", "mountPath": "/token"}])
     live = merge_patch(mark_applied(RUNNING), {"spec": token | {"volumes": [{"name": "token", "projected": {}}]}})

@@ -15,7 +15,7 @@ DROPPED = {
     *("AddressedServiceSpec.allocateLoadBalancerNodePorts", "AddressedServiceSpec.clusterIP"),
     *("AddressedServiceSpec.healthCheckNodePort", "AddressedServiceSpec.loadBalancerClass"),
     *("ContainerExit.message", "NodeCondition.message", "PhaseStatus.message"),
-    *("PodCondition.message", "PodStatus.message"),
+    *("PodCondition.message", "PodSpec.serviceAccountName", "PodStatus.message"),
     *("ControllerRevision.data", "ControllerRevision.revision"),
     *("CSIDriverSpec.volumeLifecycleModes", "ObjectReference.kind"),
     *("Event.involvedObject", "Event.lastTimestamp", "Event.message", "Event.related", "Event.reportingComponent"),

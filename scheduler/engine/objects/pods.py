@@ -121,6 +121,7 @@ class PodSpec(Value, frozen=True):
     scheduling_group: Any = None
     workload_ref: Any = None
     termination_grace_period_seconds: Any = None
+    service_account_name: Any = None
 
 
 class PodCondition(Value, frozen=True):

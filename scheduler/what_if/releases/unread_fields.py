@@ -28,7 +28,8 @@ def restore_unread_fields(kind: str, live: Manifest, manifest: Manifest) -> Mani
     if kind == "Service" and not applied:  # its unread fields may all change
         is_local = live.get("spec", {}).get("healthCheckNodePort")
         return merge_patch(live, {"spec": {"externalTrafficPolicy": "Local"}}) if is_local else live
-    spec = _add_unread(copy_without_nulls(live.get("spec", {})), source.get("spec"), _select_read(kind, source), "spec")
+    read = _select_read(kind, source, live)
+    spec = _add_unread(copy_without_nulls(live.get("spec", {})), source.get("spec"), read, "spec")
     if kind == "Pod":
         fill_pull_policies(spec)
     elif kind == "PersistentVolumeClaim":
@@ -49,7 +50,7 @@ def judge_unread_fields(
     live = msgspec.to_builtins(state.cluster.get(*key))
     if _read_applied(kind, live, manifest):
         return
-    names = set(_list_unread(manifest.get("spec"), _select_read(kind, manifest))) - _MUTABLE
+    names = set(_list_unread(manifest.get("spec"), _select_read(kind, manifest, live))) - _MUTABLE
     is_masked = is_placeholder(live["metadata"].get("annotations", {}).get(LAST_APPLIED))
     if names:
         change = f"changes its {list_some(sorted(names))}"
@@ -84,8 +85,12 @@ def _name_parts(pod: Manifest) -> set[tuple[str, str]]:
     return {(name, item.get("name", "")) for name in lists for item in spec.get(name) or ()}
 
 
-def _select_read(kind: str, manifest: Manifest) -> Any:
-    return msgspec.to_builtins(decode(kind, manifest)).get("spec", {})
+def _select_read(kind: str, manifest: Manifest, live: Manifest) -> Any:
+    """A real pod always names its ServiceAccount, so a `live` one without it has lost that, as by anonymising."""
+    read = msgspec.to_builtins(decode(kind, manifest)).get("spec", {})
+    if not live.get("spec", {}).get("serviceAccountName"):
+        read.pop("serviceAccountName", None)
+    return read
 
 
 def _add_unread(live: Any, whole: Any, read: Any, name: str) -> Any:
