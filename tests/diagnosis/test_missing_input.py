@@ -13,6 +13,7 @@ from scheduler.engine.state.listing import omits_nodes
 from scheduler.management.offline import read
 from scheduler.management.simulating import prepare
 from scheduler.selectors.fullness import describe_fullness
+from tests.diagnosis.exports import NODE, build_deployment
 from tests.engine.builders import a_node, a_pod
 from tests.engine.storage_builders import a_claim, using
 from tests.scheduler.commands import written
@@ -34,22 +35,6 @@ def test_what_the_input_omits_is_not_said_to_be_missing(tmp_path, objects, expec
     (file := tmp_path / "input.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     state = prepare(read([str(file)], None), seed=1).simulation
     assert Diagnoser(state).diagnose(decode("Pod", objects[0])).simulated == expected
-
-
-def build_deployment(ready, cpu="1"):
-    labels = {"app": "web"}
-    containers = [{"name": "app", "image": "app", "resources": {"requests": {"cpu": cpu}}}]
-    template = {"metadata": {"labels": labels}, "spec": {"containers": containers}}
-    return {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": {"name": "web", "namespace": "default", "generation": 1},
-        "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template},
-        "status": {"replicas": 2, "readyReplicas": ready, "updatedReplicas": 2, "observedGeneration": 1},
-    }
-
-
-NODE = {"apiVersion": "v1", **a_node()}
 
 
 @pytest.mark.parametrize("nodes", [[], [NODE]])

@@ -6,7 +6,7 @@ from scheduler.diagnosis.pods import Diagnoser
 from scheduler.engine.state.listing import is_known, is_missing, is_omitted
 from scheduler.management.offline import read
 from scheduler.selectors.end_causes import describe_waiting
-from tests.diagnosis.test_missing_input import NODE, build_deployment
+from tests.diagnosis.exports import NODE, build_deployment
 from tests.engine.builders import a_pod
 from tests.engine.storage_builders import a_claim, using
 from tests.scheduler.commands import written

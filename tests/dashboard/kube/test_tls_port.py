@@ -68,4 +68,4 @@ async def open_socket(path):
 
 
 def test_no_websocket_is_served():
-    assert open_socket("/ws/c/lab/") == {"type": "websocket.close"}
+    assert open_socket("/ws/c/lab/frames/") == {"type": "websocket.close"}
