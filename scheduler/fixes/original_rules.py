@@ -3,7 +3,7 @@
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from itertools import chain
+from itertools import chain, islice
 from typing import NamedTuple, cast
 
 from scheduler.analysis.causes import format_key
@@ -37,10 +37,8 @@ class Breach(NamedTuple):
     text: str
 
 
-class ApartText(str):
-    """The text of a breach of pod affinity. `selector` is that of the pods that are no longer near."""
-
-    selector = ""
+class AffinityBreach(Breach):
+    """A required pod affinity that the fix has removed or inverted, and that no longer holds."""
 
 
 def find_breaches(
@@ -62,7 +60,7 @@ def find_breaches(
         if old:
             with suppress(Invalid):
                 replicas = _Replicas(before, after, old, list(new.values()), pods[-1], is_named=owner != own)
-                breaches += [Breach(owner, text) for text in replicas.describe_breaches()]
+                breaches += replicas.list_breaches(owner)
     return breaches
 
 
@@ -107,11 +105,14 @@ class _Replicas:
         self._name = format_key(_find_owner(after, changed)) if is_named else ""
         self._subset = get_subset_name(changed)
 
-    def describe_breaches(self) -> list[str]:
-        """Return at most one sentence on where the pods are crowded, and one on where they do not belong."""
+    def list_breaches(self, owner: ObjectKey) -> list[Breach]:
+        """Return at most one breach for where the pods are crowded, and one for where they do not belong."""
         crowded = chain(self._check_anti_affinity(), self._check_skew(), self._check_domains())
-        astray = chain(self._check_affinity(), self._check_subset())
-        return list(filter(None, (next(crowded, ""), next(astray, ""))))
+        astray = chain(
+            (AffinityBreach(owner, text) for text in self._check_affinity()),
+            (Breach(owner, text) for text in self._check_subset()),
+        )
+        return [*(Breach(owner, text) for text in islice(crowded, 1)), *islice(astray, 1)]
 
     def _name_pods(self, number: int) -> str:
         if len(self._new) == 1:
@@ -208,9 +209,7 @@ class _Replicas:
                 domains = {domain for domain, _ in count_by_domain(self._after, self._new, term.key).most_common(1)}
             if apart := sum(find_domain(self._after, pod, term.key) not in domains for pod in self._new):
                 verb = "runs" if apart == 1 else "run"
-                text = ApartText(f"{self._name_pods(apart)} then {verb} without a nearby pod with `{term.selector}`.")
-                text.selector = str(term.selector)
-                yield text
+                yield f"{self._name_pods(apart)} then {verb} without a nearby pod with `{term.selector}`."
 
     def _check_subset(self) -> Iterator[str]:
         composite = find_composite(self._after, find_workload(self._after, self._changed)) if self._subset else None

@@ -28,7 +28,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.fixes.effects import Effects
 from scheduler.fixes.kubectl import format_kubectl, write_commands
-from scheduler.fixes.original_rules import ApartText, find_breaches
+from scheduler.fixes.original_rules import AffinityBreach, find_breaches
 from scheduler.fixes.patches import get_path
 from scheduler.fixes.placement_candidates import (
     INVERT_AFFINITY,
@@ -185,12 +185,7 @@ class _Trials:
     def _review_result(self, fix: Fix, result: Result) -> Tried:
         result = replace(result, is_placement=True)
         if fix.kind == INVERT_AFFINITY:  # leaving the pods that the old rule sought is its purpose
-            sought = {str(negation.rule.term.selector) for negation in self._causes.negations}
-            breaches = [
-                breach
-                for breach in result.effects.breaches
-                if not (isinstance(breach.text, ApartText) and breach.text.selector in sought)
-            ]
+            breaches = [breach for breach in result.effects.breaches if not isinstance(breach, AffinityBreach)]
             result = replace(result, effects=replace(result.effects, breaches=breaches))
         group = f"{self._pattern.title} is shown." if self._pattern.title else ""
         fix = msgspec.structs.replace(fix, note=join_sentences(fix.note, group, "A tie can fall on another node."))

@@ -3,6 +3,7 @@
 import json
 import re
 
+import msgspec
 import pytest
 
 from scheduler.diagnosis.audit import audit_cluster
@@ -54,6 +55,7 @@ def test_a_result_is_judged_by_the_original_rules(case, kind, drawback):
     assert re.fullmatch(drawback, " ".join(remedy.drawbacks))
     assert re.search(drawback, remedy.summary)
     assert remedy.is_workaround == bool(drawback)
+    assert msgspec.to_builtins(remedy.drawbacks) == remedy.drawbacks
 
 
 def test_a_move_that_stacks_a_neighbor_comes_after_a_new_node():
