@@ -1,4 +1,4 @@
-"""Writes the summaries of results. The first sentence is a heading: the outcome and, after a colon, its cause."""
+"""Writes the summaries of results. The first sentence is a heading: the outcome and, after one colon, its cause."""
 
 import re
 from collections import Counter
@@ -6,7 +6,6 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from scheduler.analysis.admission_parties import shorten_quota_message
 from scheduler.analysis.caveats import Caveat, Level, format_title, select_level
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count, format_name, join_words, list_some, uncapitalize
@@ -34,14 +33,7 @@ _BLOCKER_NAMES = {
     "eviction-refused": "a refused eviction",
     "several-budgets": "a pod with several budgets",
 }
-_BLOCKER_REASONS = {
-    "admission": "the API server refuses a request",
-    "api-version": "the cluster does not serve its API version",
-    "hook-never-completes": "this hook never completes",
-}
-"""What a heading says if a blocker's own text is too long for it."""
 _MAX_REASON = 110
-_PLAIN_START = re.compile(r"(A|An|The|It|Its|No|Not|Evicted|Preempted|Exceeded|This|Error|Failed|Violates|Zone)\b")
 TODAYS_NODES = "todays-nodes"
 
 
@@ -106,7 +98,7 @@ def describe_failure(result: Result, change: str) -> Summary:
     failing = rank_failing(rows)
     if blockers := select_level(list_caveats(result), Level.BLOCKER):
         titles = list_some((blocker.title for blocker in result.blockers), 1)
-        reasons = {_shorten_cause(blocker.text) or _BLOCKER_REASONS.get(blocker.code, "") for blocker in blockers}
+        reasons = {_shorten_cause(blocker.text) for blocker in blockers}
         heading = Summary(f"{change} fails at {titles}", reasons.pop() if len(reasons) == 1 else "")
         return heading.add(count_failing(rows))
     status, reason = failing[0].status_label, _find_reason(failing[0])
@@ -172,8 +164,9 @@ def _find_reason(row: WorkloadResult) -> str:
 
 
 def _shorten_cause(text: str) -> str:
-    """Return a cause as it reads after a colon, or "" unless it is one short sentence. The rows have it either way."""
-    clause = shorten_quota_message(text).removesuffix(".")
-    if len(clause) > _MAX_REASON or " " not in clause or ". " in clause or "--" in clause:
-        return ""
-    return clause[0].lower() + clause[1:] if _PLAIN_START.match(clause) else clause
+    """Return the first clause of a cause as it reads after a colon, or "" if that is too long for a heading."""
+    clause = re.split(r"[.:](?: |$)", text, maxsplit=1)[0]
+    clause = clause.rpartition(" (")[0] if clause.count("(") > clause.count(")") else clause
+    if re.match(r"(A|An|The|It|Its|No|Not|Evicted|Preempted|Exceeded|This|Error|Failed|Violates|Zone)\b", clause):
+        clause = clause[0].lower() + clause[1:]
+    return clause if len(clause) <= _MAX_REASON and " " in clause and "--" not in clause else ""
