@@ -289,7 +289,8 @@ def trace_rejection(
 
 def _trace_omitted(key: ObjectKey, omitted: ObjectKey) -> RootCause:
     """Return the cause for a simulated refusal that a real cluster need not share."""
-    title, advice = f"{format_key(omitted)} is not in the input", f"Add the {omitted[0]} objects to the input."
+    kind = omitted[0]
+    title, advice = f"{format_key(omitted)} is not in the input", f"Add the {kind} objects to the input."
     text = f"{title}. If the cluster lacks it too, it refuses the pods of {format_key(key)}."
     return RootCause(text, advice, code="refused", subject=omitted, title=title, source="simulated")
 
