@@ -93,6 +93,7 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
     page.locator(".run-toggle").click()
     page.set_viewport_size({"width": 390, "height": 720})
     expect(page.locator("pod-lanes")).to_be_hidden()
+    expect(page.locator("run-list li").first).to_be_hidden()  # once the list has been fitted to the new width
     page.locator("run-list li:visible").first.hover()
     assert page.locator("run-lanes").bounding_box()["height"] == 36
     assert page.evaluate("document.documentElement.scrollWidth") == 390
