@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple, cast
 
 import msgspec
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from scheduler.analysis.node_bricks import shorten_key
@@ -44,6 +45,7 @@ from scheduler.engine.state.disruption import get_current_status
 from scheduler.engine.state.families import Family
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.values.requests import MEMORY
+from scheduler.engine.workloads.daemon_template import get_target_node
 
 _MAX_NAMED_DOMAINS = 4  # more would fill a card
 
@@ -63,7 +65,8 @@ def list_rules(state: Simulation, family: Family) -> list[Rule]:
     kind = "Static pod" if family.key[0] == "Pod" and any(map(is_static, pods)) else api_kind(family.key[0])
     rules = [Rule(KIND, kind)]
     if kind == "DaemonSet":
-        is_everywhere = len(pods) >= len(state.cluster.objects.get("Node", ()))
+        nodes = {pod.node_name or get_target_node(to_builtins(pod.spec)) for pod in pods}  # a surge has two on a node
+        is_everywhere = len(nodes) >= len(state.cluster.objects.get("Node", ()))
         rules.append(Rule(KIND, "one on each node" if is_everywhere else "one on each eligible node"))
     if sample is None:
         return rules + stated

@@ -7,8 +7,10 @@ import pytest
 from scheduler import services
 from scheduler.engine import plugins
 from scheduler.engine.framework import Plugin
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.manifests.sources import Source
+from scheduler.models import Pod
 from scheduler.services.imports import cluster_import
 from tests.dashboard.board.dock.builders import settle
 from tests.dashboard.board.frames.fetching import fetch, fetch_status_text
@@ -243,6 +245,12 @@ def test_a_daemon_sets_pod_lacks_what_its_controller_adds(admin_client):
     assert read_board(admin_client)[0] == ["DaemonSet · one on each node"]
     services.object_create(cluster.pk, a_node("tainted") | {"spec": {"taints": [{"key": "k", "effect": "NoSchedule"}]}})
     settle(cluster)
+    assert read_board(admin_client)[0] == ["DaemonSet · one on each eligible node"]
+    surge = {"updateStrategy": {"rollingUpdate": {"maxSurge": "100%", "maxUnavailable": 0}}}
+    surge["template"] = {"metadata": {"annotations": {"restart": "1"}}}
+    services.objects_apply(cluster.pk, [merge_patch(a_workload("DaemonSet"), {"spec": surge})])
+    while Pod.objects.filter(cluster=cluster).count() <= 2:
+        assert services.take_step(cluster.pk)
     assert read_board(admin_client)[0] == ["DaemonSet · one on each eligible node"]
 
 
