@@ -205,7 +205,9 @@ class Diagnosis:
     @property
     def _rests_on_report(self) -> bool:
         """Whether only the scheduler's message gives the reason, because the input omits what the filter reads."""
-        return bool(self.omitted_kind and self.reported and self.cause and self.cause.source == "reported")
+        has_report = self.outcome is Outcome.UNSCHEDULABLE and bool(self.omitted_kind and self.reported)
+        is_refusal = has_report and self.reported[0].reason != "SchedulerError"
+        return is_refusal and self.cause is not None and self.cause.source == "reported"
 
     @property
     def loses_to_others(self) -> bool:

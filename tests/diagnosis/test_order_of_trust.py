@@ -157,3 +157,20 @@ def test_an_anonymised_object_stays_missing(answer):
     text = answer([NODE, build_pending(UNBOUND), build_claim(), build_event(NO_CLASS)], "diagnose --anonymise")
     assert "storageclass-1 does not exist" in text
     assert "fast" not in text
+
+
+@pytest.mark.parametrize("has_error", [False, True])
+def test_no_refusal_is_claimed_that_the_scheduler_has_not_reported(load, has_error):
+    pod = build_pending("running PreBind plugin: timed out")
+    pod["metadata"] |= {"uid": UID, "creationTimestamp": "2026-01-01T00:01:00Z"}
+    pod["status"]["conditions"][0]["reason"] = "SchedulerError"
+    if not has_error:
+        del pod["status"]["conditions"]
+    event = build_event("pod didn't trigger scale-up", "NotTriggerScaleUp")
+    event["involvedObject"] |= {"kind": "Pod", "name": pod["metadata"]["name"]}
+    state = load([NODE, pod, event])
+    (pod,) = state.pods.values()
+    diagnosis = Diagnoser(state).diagnose(pod)
+    assert diagnosis.omitted_kind
+    assert diagnosis.reported
+    assert "finds no node" not in diagnosis.build_headline(pod)
