@@ -84,7 +84,7 @@ class TimerName(str):
     noun = ""
 
 
-def name_timer(phrase: str, noun: str) -> TimerName:
+def build_timer_name(phrase: str, noun: str) -> TimerName:
     name = TimerName(phrase)
     name.noun = noun
     return name
@@ -224,11 +224,11 @@ class Ending:
         """Return a phrase for the timer that is due first, or "" if it is neither watched nor a deadline."""
         timer = min(self.iterate_timers(state), default=None)
         if timer and timer.due_us == state.next_timer_us:
-            return name_timer(_name_timer(timer), _SHORT_NOUNS.get(timer.action, ""))
+            return build_timer_name(_name_timer(timer), _SHORT_NOUNS.get(timer.action, ""))
         overdue = [key for key, due_us in state.work.deadlines.dump() if due_us <= (state.next_timer_us or 0)]
         if not overdue:
             return TimerName()
-        return name_timer(f"the progress deadline of Deployment {format_name(min(overdue))}", "deadline")
+        return build_timer_name(f"the progress deadline of Deployment {format_name(min(overdue))}", "deadline")
 
     def iterate_timers(self, state: Simulation) -> Iterator[Timer]:
         """Yield the watched timers, first those that are cheap to find, because one finite timer keeps a run going."""

@@ -77,7 +77,6 @@ def format_explanation(
     if cycle is None or not is_simulated:
         return lines
     steps = format_node_steps(cycle, node) if node else []
-    message = cycle.decision.message if cycle.decision else ""
     if (conflict := explained.conflict) and conflict.omitted and not node:  # no real attempt would end like this one
         return [*lines, *(_format_conflict(conflict.rest) if conflict.rest and not is_brief else [])]
     if is_brief:
@@ -85,13 +84,13 @@ def format_explanation(
         doubts = (*outlook.doubts, *outlook.notes) if outlook else ()
         rest = format_sentences(_omit_said(doubts, lines), "")
         is_reported = diagnosis and any(report.message.startswith("0/") for report in diagnosis.reported)
-        if message and not is_reported:
-            rest.append(f"Scheduler message: {message}")
+        if cycle.decision and cycle.decision.message and not is_reported:
+            rest.append(f"Scheduler message: {cycle.decision.message}")
         return [*lines, *([""] if rest and not details else []), *rest, *_preemption(cycle), *steps]
     lines += _format_outlook(diagnosis.outlook) if diagnosis and diagnosis.outlook else []
     if explained.conflict and not (diagnosis and diagnosis.is_contradicted):
         lines += _format_conflict(explained.conflict)
-    if message:
+    if cycle.decision is not None and (message := cycle.decision.message):
         is_repeated = concise and diagnosis and any(report.message == message for report in diagnosis.reported)
         lines += ["", "The simulation gives the reported message." if is_repeated else f"Scheduler message: {message}"]
     return [*lines, *_search(cycle), *_reasons(cycle), *_preemption(cycle), *format_scores(cycle), *steps]

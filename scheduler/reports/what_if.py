@@ -25,8 +25,6 @@ from scheduler.what_if.result import (
     describe_launches,
 )
 
-"""How the stored results of earlier releases, which lack `down_seconds`, record time without a replica."""
-
 
 def build_tables(result: Result, max_rows: int) -> list[Table]:
     """Return the tables that have rows, the most important first."""

@@ -17,7 +17,7 @@ from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswere
 from scheduler.analysis.partial_gangs import discount_gangs, explain_gang
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage, explain_unreadiness
-from scheduler.analysis.settling import End, Failures, TimerName, name_timer
+from scheduler.analysis.settling import End, Failures, TimerName, build_timer_name
 from scheduler.analysis.workloads import (
     WorkloadSummary,
     find_top_owner,
@@ -173,7 +173,7 @@ def _explain_shortages(state: Simulation, short: list[WorkloadSummary]) -> str:
 def _name_flush(state: Simulation) -> TimerName:
     since_us = state.queue.unschedulable.oldest_us(UNSCHEDULABLE)
     is_next = since_us is not None and get_leftover_flush_us(state, since_us) == state.next_timer_us
-    return name_timer("the periodic retry of Unschedulable pods", "retry") if is_next else TimerName()
+    return build_timer_name("the periodic retry of Unschedulable pods", "retry") if is_next else TimerName()
 
 
 def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple, cast
 
 import msgspec
-from msgspec import to_builtins
 from msgspec.structs import replace
 
 from scheduler.analysis.node_bricks import shorten_key
@@ -65,7 +64,8 @@ def list_rules(state: Simulation, family: Family) -> list[Rule]:
     kind = "Static pod" if family.key[0] == "Pod" and any(map(is_static, pods)) else api_kind(family.key[0])
     rules = [Rule(KIND, kind)]
     if kind == "DaemonSet":
-        nodes = {pod.node_name or get_target_node(to_builtins(pod.spec)) for pod in pods}  # a surge has two on a node
+        # In a surge, a node has two pods.
+        nodes = {pod.node_name or get_target_node(msgspec.to_builtins(pod.spec)) for pod in pods}
         is_everywhere = len(nodes) >= len(state.cluster.objects.get("Node", ()))
         rules.append(Rule(KIND, "one on each node" if is_everywhere else "one on each eligible node"))
     if sample is None:
