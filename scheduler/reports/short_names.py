@@ -1,4 +1,4 @@
-"""Shortens the names of nodes and pods for pictures: `ip…92-115`, `admin…m7tm8`."""
+"""Orders and shortens the names of nodes and pods for pictures: `ip…92-115`, `admin…m7tm8`."""
 
 import re
 from collections import Counter, defaultdict
@@ -9,6 +9,7 @@ from typing import NamedTuple
 _LETTERS = 20
 _LEAST_END, _LEAST_MIDDLE = 4, 4  # letters
 _DOMAIN = re.compile(r"\.[a-z].*?(?=(-new-\d+)?$)")  # a copy of a node keeps its number
+_DIGITS = re.compile(r"\d+")
 _GENERATED = re.compile(r"\d+|(?=.*\d)[0-9a-f]{5,}|[bcdfghjklmnpqrstvwxz2-9]{8,}")
 
 
@@ -30,6 +31,12 @@ class _Cut(NamedTuple):
 
     def lengthen_end(self) -> "_Cut":
         return self._replace(stop=self.name.rfind("-", 0, max(self.stop - 1, 0)) + 1)
+
+
+@lru_cache(maxsize=8192)  # Kubernetes supports 5,000 nodes
+def rank_name(name: str) -> str:
+    """Return the sort key of a node's name on every page, by which `node-2` comes before `node-10`."""
+    return _DIGITS.sub(lambda digits: digits[0].zfill(12), name)
 
 
 def shorten_names(names: Iterable[str], letters: int = _LETTERS) -> Mapping[str, str]:

@@ -29,7 +29,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 from scheduler.models import Cluster
 from scheduler.reports.picture.wording import describe_gpus
-from scheduler.reports.short_names import shorten_names
+from scheduler.reports.short_names import rank_name, shorten_names
 from scheduler.store.cache import LRUCache
 
 _DRAWN = (CPU, MEMORY, "ephemeral-storage")  # the bars have two, and the third would be on every row of a dump
@@ -51,7 +51,7 @@ def _present_rows(cluster: Cluster, state: Simulation, start: RunStart) -> Stage
     drawn = read_board_nodes(cluster.pk, state, start.resources[0], has_bricks=True)
     joined = [node for node in drawn if not node.joins_us]
     nodes = [node for node in joined if node.name in start.imported_nodes]
-    nodes.sort(key=lambda node: (not node.zone, node.zone, node.name))
+    nodes.sort(key=lambda node: (not node.zone, node.zone, rank_name(node.name)))
     nodes += [node for node in joined if node.name not in start.imported_nodes]
     rules = {owner: list_rules(state, family) for owner, family in get_families(state).by_owner.items()}
     every_rule = [rule for own in rules.values() for rule in own]

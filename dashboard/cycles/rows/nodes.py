@@ -18,7 +18,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.values.taints import format_taint
 from scheduler.engine.versions import Behavior, parse_version
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.reports.short_names import shorten_names
+from scheduler.reports.short_names import rank_name, shorten_names
 from scheduler.store.cache import LRUCache
 
 MAX_SMALL_NODES = 12  # on the board, more rows would scroll
@@ -57,7 +57,7 @@ class Selection(NamedTuple):
 
 def sort_by_zone(nodes: Sequence[NodeInfo]) -> list[int]:
     zones = [get_zone(info.node) if info.node else "" for info in nodes]
-    return sorted(range(len(nodes)), key=lambda row: (not zones[row], zones[row], nodes[row].name))
+    return sorted(range(len(nodes)), key=lambda row: (not zones[row], zones[row], rank_name(nodes[row].name)))
 
 
 def select_first(order: Sequence[int], size: int = LEADING_ROWS) -> Selection:

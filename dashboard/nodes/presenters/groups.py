@@ -7,6 +7,7 @@ import numpy as np
 
 from dashboard.nodes.presenters.columns import Fleet, Ints, Rows
 from dashboard.nodes.presenters.labels import Key
+from scheduler.reports.short_names import rank_name
 
 
 @dataclass(frozen=True, eq=False)
@@ -59,14 +60,17 @@ def _split_rows(numbers: Ints, rows: Rows) -> list[tuple[int, Rows]]:
     return [(int(own[part[0]]), rows[part]) for part in np.split(order, bounds) if len(part)]
 
 
-def sort_nodes(fleet: Fleet, rows: Rows, sort: str, ages: dict[str, int] | None = None) -> Rows:
+def sort_nodes(
+    fleet: Fleet, rows: Rows, sort: str, ages: dict[str, int] | None = None, *, is_page: bool = False
+) -> Rows:
     """Sort node rows by `name`, `zone`, `age`, a resource (fullest first) or `free.<resource>` (most free first).
 
-    A leading `-` reverses the order.
+    A leading `-` reverses the order. A page orders names as the board does, and a download as kubectl does.
     """
     named = sort.removeprefix("-")
     key = _build_sort_key(fleet, named, ages or {})[rows]
-    order = np.lexsort((fleet.by_name[rows], key))
+    names = np.array(list(map(rank_name, fleet.names))) if is_page else fleet.by_name
+    order = np.lexsort((names[rows], key))
     found = rows[order]
     return found[::-1] if sort.startswith("-") else found
 

@@ -38,7 +38,7 @@ def build_context(
     all_nodes = build_fleet(simulation, cluster_id)
     asked = parse_query(all_nodes, query)
     found = search_nodes(all_nodes, asked.q)
-    rows = sort_nodes(all_nodes, all_nodes.all[found.mask], asked.sort, dict(ages))
+    rows = sort_nodes(all_nodes, all_nodes.all[found.mask], asked.sort, dict(ages), is_page=True)
     groups = group_nodes(all_nodes, rows, asked.keys, asked.shade)
     everybody = groups if len(rows) == len(all_nodes) else _all_groups(all_nodes, asked)
     room, error = _check_capacity(simulation, all_nodes, asked)
