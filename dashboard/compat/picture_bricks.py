@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from dashboard.board.picture.moments import load_moment, read_coloured_nodes
-from dashboard.board.picture.presenters import PLAYED_MEANINGS, BoardPicture, present_lists, render_workloads
+from dashboard.board.picture.presenters import BoardPicture, present_lists, render_workloads
 from dashboard.board.picture.workloads import build_workload_index
 from dashboard.compat.picture_harm import Harm, add_harm, load_harm
 from dashboard.compat.picture_notes import Notes, compare_runs, describe_room, judge_pending_pod
@@ -17,6 +17,13 @@ from scheduler.models import Cluster
 from scheduler.reports.harmed_workloads import group_workloads
 from scheduler.reports.picture.cluster import PictureOptions, choose_layout
 from scheduler.what_if.forecast.pairs import RunPair
+
+PLAYED_MEANINGS = {
+    "arrives": "arrived since the edit",
+    "leaves": "left",
+    "gain": "more since the edit",
+    "loss": "less",
+}
 
 
 def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> BoardPicture:

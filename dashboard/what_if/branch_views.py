@@ -81,7 +81,7 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
             "source": (f"{reverse('what-if', args=(cluster.name,))}?question=compare", "Compare"),
             "compared_edits": [edit for edit in edits if edit.action],
             "is_outdated": presenters.is_outdated(cluster, seq),
-            **presenters.present_answer(result, cluster),
+            **presenters.present_answer(result, cluster, has_happened=True),
         }
     return show(request, "what_if/result.html", "what-if", cluster, **context)
 

@@ -52,10 +52,10 @@ def suggest_answers(simulation: Simulation) -> dict[str, Any]:
     }
 
 
-def present_answer(result: Result, cluster: Cluster | None = None) -> dict[str, Any]:
+def present_answer(result: Result, cluster: Cluster | None = None, *, has_happened: bool = False) -> dict[str, Any]:
     """Return the context of what_if/result.html. Only the objects that `cluster` has now are links."""
     result = word_for_page(result)
-    page = build_result_page(result, PAGE_ROWS)
+    page = build_result_page(result, PAGE_ROWS, has_happened=has_happened)
     if cluster:
         with store.reading(cluster.pk, cluster.seq) as simulation:
             if page.map:

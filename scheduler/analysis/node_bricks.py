@@ -122,6 +122,8 @@ class PictureNode(Struct, frozen=True, cache_hash=True, omit_defaults=True):
     taints: tuple[str, ...] = ()
     joins_us: int = 0
     is_future: bool = False
+    is_leaving: bool = False  # it would be removed by the end of a forecast
+    is_forecast: bool = False  # `before` is its present load, and its loads are those at the end
 
     @property
     def bar(self) -> Load:

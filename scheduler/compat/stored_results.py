@@ -39,3 +39,8 @@ def is_interrupted(cause: str) -> bool:
 def omit_repeating(reason: str) -> str:
     """Return why a run stopped, without the last sentence if that only lists the timers that repeat."""
     return reason.partition("Only repeating: ")[0].rstrip()
+
+
+def omit_merge_note(details: str) -> str:
+    """Return a summary's details without the sentence on several outages, which the short answer now adds itself."""
+    return details.replace(" Each workload is listed at its worst.", "")

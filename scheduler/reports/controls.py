@@ -46,6 +46,10 @@ def word_for_page(result: Result) -> Result:
     )
     worded.workloads = [_word_fields(workload, "cause") for workload in result.workloads]
     worded.domains = [_word_fields(domain, "summary") for domain in result.domains]
+    worded.domains = [
+        replace(domain, workloads=[_word_fields(workload, "cause") for workload in domain.workloads])
+        for domain in worded.domains
+    ]
     worded.fixes = [_word_fields(fix, "title", "result") for fix in result.fixes]
     details = describe_held_nodes(worded)
     tiles = [replace(tile, detail=details.get(tile.name, tile.detail)) for tile in result.pictures.after]

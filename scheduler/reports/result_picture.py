@@ -1,4 +1,4 @@
-"""Draws a result's one picture: the nodes after the change, with what became of each and of its pods."""
+"""Chooses the nodes of a result's one picture, and notes what the answer says of each."""
 
 import re
 from collections import Counter, defaultdict
@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.node_bricks import (
     Load,
+    Mark,
     PictureNode,
 )
 from scheduler.analysis.node_tiles import NodeTile
@@ -16,10 +17,14 @@ from scheduler.analysis.tile_nodes import convert_tile
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.reports.page_picture import PagePicture, draw_for_page
 from scheduler.reports.picture.cluster import PictureOptions, choose_layout
+from scheduler.reports.picture.forecast import convert_to_forecast, mark_moves
+from scheduler.reports.picture.plan import Plan
+from scheduler.reports.short_names import rank_name
 from scheduler.what_if.drawn_nodes import index_hosts
 from scheduler.what_if.fit_errors import explain_fit_errors
 from scheduler.what_if.pictures import describe_held_nodes
 from scheduler.what_if.result import Pictures, Result
+from scheduler.what_if.shown_domain import select_shown_domain
 
 _COPY = re.compile(r"(.+)-new-\d+")
 _TONES = {"lost": "no", "blocked": "no", "removed": "", "drained": "ok", "replaced": "ok", "added": "ok"}
@@ -40,7 +45,7 @@ class ResultPicture:
         return draw_for_page(self.nodes, self.options)
 
 
-def build_result_picture(result: Result) -> ResultPicture | None:
+def build_result_picture(result: Result, *, has_happened: bool = False) -> ResultPicture | None:
     """Return the picture, or None if nothing was simulated or the result was stored without one."""
     pictures = result.pictures
     if not pictures.before:
@@ -53,29 +58,41 @@ def build_result_picture(result: Result) -> ResultPicture | None:
         nodes = {node.name: node for node in pictures.nodes}
         hosts = pictures.hosts
         undrawn = {}
+    case = select_shown_domain(result)
     fates = {name: _name_fate(node) for name, node in nodes.items()}
-    _note_obstacles(result, nodes, fates)
-    _label_new_nodes(result, nodes)
-    places = {} if undrawn else _merge_replacements(nodes)
+    _note_obstacles(case, nodes, fates)
+    for name in nodes.keys() & set(result.baseline.nodes_added):
+        nodes[name] = _add_note(nodes[name], "added before")
+    places = {} if undrawn else _merge_replacements(nodes, "arrives" if has_happened else "would-arrive")
     fates |= dict.fromkeys(places.values(), "replaced")
-    _note_unreplaced(result, nodes)
+    _note_unreplaced(case, nodes)
     if pictures.nodes is None:
         _note_moves(pictures.after, nodes)
     counts = Counter[str]()
     for name in nodes:
         counts[fates[name]] += 1 + undrawn.get(name, 0)
-    drawn = list(nodes.values())
+    drawn = list(nodes.values()) if has_happened else _list_as_forecast(result, nodes.values())
+    has_rows = choose_layout(drawn, is_board=True) == "rows" and all(node.bricks is not None for node in drawn)
     return ResultPicture(
         _name_picture(result),
         [(tone, f"{counts[fate]:,} {fate}") for fate, tone in _TONES.items() if counts[fate]],
         drawn,
         {workload: [places.get(name, name) for name in names] for workload, names in hosts.items()},
         PictureOptions(
-            meanings=_word_legend(result, drawn),
-            zone_notes=_note_undrawn(nodes, undrawn),
-            shows_before=pictures.is_comparison,
+            zone_notes=_note_undrawn(nodes, undrawn), shows_before=True, plan=Plan(drawn, is_board=has_rows)
         ),
     )
+
+
+def _list_as_forecast(result: Result, nodes: Iterable[PictureNode]) -> list[PictureNode]:
+    """Return the nodes in the order of their launch. A lost one is recorded with its earlier pods, and no marks."""
+    replaced = {move.pod for move in result.moves if move.to}
+    ranks = {launch.node: rank for rank, launch in enumerate(result.launches)}
+    marked = []
+    for node in sorted(nodes, key=lambda node: (ranks.get(node.name, -1), rank_name(node.name))):
+        gone = [brick for brick in node.bricks or () if node.state == "lost" and brick.key in replaced]
+        marked.append(convert_to_forecast(mark_moves(node, gone, ()) if gone else node))
+    return marked
 
 
 def _convert_tiles(pictures: Pictures) -> dict[str, PictureNode]:
@@ -114,18 +131,7 @@ def _drop_cordon(node: PictureNode) -> tuple[str, ...]:
     return tuple(flag for flag in node.flags if flag != "cordoned")
 
 
-def _label_new_nodes(result: Result, nodes: dict[str, PictureNode]) -> None:
-    """Number the nodes whose names the simulation made up."""
-    earlier = set(result.baseline.nodes_added)
-    copies = {name for name, node in nodes.items() if node.state == "added" and _COPY.fullmatch(name)}
-    new = ({launch.node for launch in result.launches} | earlier | copies) & nodes.keys()
-    for number, name in enumerate(sorted(new, key=lambda name: (nodes[name].zone, len(name), name)), 1):
-        nodes[name] = replace(nodes[name], label=f"new-{number}")
-        if name in earlier:
-            nodes[name] = _add_note(nodes[name], "added before")
-
-
-def _merge_replacements(nodes: dict[str, PictureNode]) -> dict[str, str]:
+def _merge_replacements(nodes: dict[str, PictureNode], mark: Mark) -> dict[str, str]:
     """Draw each copy of a removed node in that node's place. Return those places by the copies' names."""
     places = {}
     for copy in [node for node in nodes.values() if node.state == "added"]:
@@ -134,32 +140,25 @@ def _merge_replacements(nodes: dict[str, PictureNode]) -> dict[str, str]:
             nodes[old.name] = replace(
                 nodes.pop(copy.name),
                 name=old.name,
-                label=old.label,
                 is_launched=old.is_launched,
                 before=old.before,
                 state="",
-                mark="arrives",
-                note=f"replaced by {copy.label}",
-                detail=join_sentences(f"{copy.label} is {copy.name}.", copy.detail),
+                mark=mark,
+                note="replaced",
+                detail=join_sentences(f"{copy.name} takes its place.", copy.detail),
             )
             places[copy.name] = old.name
     return places
 
 
-def _word_unreplaced(result: Result) -> str:
-    is_unsure = any(row.status == "unknown" for row in result.workloads)
-    return "not replaced or unknown" if is_unsure else "not replaced"
-
-
 def _note_unreplaced(result: Result, nodes: dict[str, PictureNode]) -> None:
-    """Count the pods without a replacement on each node whose bricks do not show them."""
+    """Count each node's pods that get no replacement."""
     pods = Counter(move.node for move in (*result.moves, *result.preempted) if not move.to)
-    words = _word_unreplaced(result)
+    is_unsure = any(row.status == "unknown" for row in result.workloads)
+    words = "not replaced or unknown" if is_unsure else "not replaced"
     for name in pods.keys() & nodes.keys():
-        node = nodes[name]
-        if node.bricks is None or node.state not in ("lost", "removed"):
-            node = replace(node, mark="stuck", state=node.state or "problem")
-            nodes[name] = _add_note(node, f"{pods[name]:,} {words}")
+        node = replace(nodes[name], mark="stuck", state=nodes[name].state or "problem")
+        nodes[name] = _add_note(node, f"{pods[name]:,} {words}")
 
 
 def _note_moves(tiles: Iterable[NodeTile], nodes: dict[str, PictureNode]) -> None:
@@ -184,19 +183,3 @@ def _name_picture(result: Result) -> str:
     if result.pictures.recovery:
         return "After the outage"
     return "After the drain" if result.nodes_affected and result.lower_bound is None else "After the change"
-
-
-def _word_legend(result: Result, nodes: list[PictureNode]) -> dict[str, str]:
-    if choose_layout(nodes, is_board=False) == "gauges":
-        return {
-            "stuck": f"had a pod that is {_word_unreplaced(result)}",
-            "arrives": "replaced",
-            "down": "lost or NotReady",
-        }
-    states = {node.state for node in nodes for brick in node.bricks or () if brick.mark == "stuck"}
-    troubles = []
-    if states - {"lost", "removed"}:
-        troubles.append("blocks")
-    if states & {"lost", "removed"}:
-        troubles.append(_word_unreplaced(result))
-    return {"stuck": " or ".join(troubles), "arrives": "moved here or new", "leaves": "gone from here"}

@@ -7,8 +7,8 @@ from typing import Literal, NamedTuple
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.health import format_replicas
-from scheduler.compat.stored_results import find_settling, is_lack_of_room
-from scheduler.engine.formatting import count, format_name, join_words
+from scheduler.compat.stored_results import find_settling, is_lack_of_room, omit_merge_note
+from scheduler.engine.formatting import count, format_name, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.tables import Name
 from scheduler.reports.what_if import format_fewest, format_room, get_down_seconds, name_briefly
@@ -61,6 +61,7 @@ _FATES = (
     *("updated", "created", "removed", "scheduled", "rescheduled"),
 )
 _BRIEF_CAVEATS = {"pod-starts": "whether new pods start", "no-prices": "replacement by cheaper nodes"}
+_MERGE_NOTE = "Each workload is listed at its worst."
 _MAX_CAVEATS, _MAX_KEPT = 2, 3
 
 
@@ -113,9 +114,12 @@ def build_short_answer(result: Result) -> ShortAnswer:
     ranked = sorted(select_level(caveats, Level.NOT_CHECKED), key=lambda caveat: caveat.code != "validation")
     unchecked = [_BRIEF_CAVEATS.get(item.code, item.text) for item in ranked]
     more = f"; and {len(unchecked) - _MAX_CAVEATS} more" if len(unchecked) > _MAX_CAVEATS else ""
+    outcome, reason, details = result.split_summary()
     return ShortAnswer(
         result.verdict,
-        *result.split_summary(),
+        outcome,
+        reason,
+        join_sentences(omit_merge_note(details), _MERGE_NOTE if result.domains else ""),
         sorted(groups, key=lambda group: _TONES.index(group.tone)),
         list(_list_conditions(result, caveats)),
         _describe_before(result, caveats),

@@ -24,6 +24,7 @@ from scheduler.reports.what_if import build_tables
 from scheduler.reports.what_if_answer import Group, Member, ShortAnswer, build_short_answer
 from scheduler.what_if.fit_errors import explain_fit_errors
 from scheduler.what_if.result import FAILING, VERDICTS, Domain, Result, SuggestedFix
+from scheduler.what_if.shown_domain import select_shown_domain
 
 _LINE_LETTERS, _CHIP_PADDING, _SEGMENTS, _SHOWN_DOMAINS = 145, 5, 24, 6
 
@@ -99,16 +100,18 @@ def unlink_names(panels: list[Panel], tables: list[Table], is_absent: Callable[[
             text.key = None
 
 
-def build_result_page(result: Result, max_rows: int) -> ResultPage:
-    short, shown = build_short_answer(result), result.pictures.domain
+def build_result_page(result: Result, max_rows: int, *, has_happened: bool = False) -> ResultPage:
+    """With `has_happened`, the result compares two stored states. Any other is drawn as the board draws a forecast."""
+    case, shown = select_shown_domain(result), result.pictures.domain
+    short = build_short_answer(case)
     worst = sorted(result.domains, key=lambda domain: (domain.name != shown, VERDICTS.index(domain.verdict)))
-    harmed = arrange_groups(group_workloads(result.workloads), "forecast")
+    harmed = arrange_groups(group_workloads(case.workloads), "ended" if has_happened else "forecast")
     if harmed:
-        short = replace_field(short, groups=build_short_answer(_omit_listed(result, harmed)).groups)
+        short = replace_field(short, groups=build_short_answer(_omit_listed(case, harmed)).groups)
     return ResultPage(
         result.verdict,
         short,
-        build_result_picture(result),
+        build_result_picture(result, has_happened=has_happened),
         [_arrange_chips(group, max_rows) for group in short.groups[:max_rows]],
         worst[:_SHOWN_DOMAINS],
         [FixRow(index, fix) for index, fix in enumerate(result.fixes)],

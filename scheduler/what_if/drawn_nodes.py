@@ -17,6 +17,7 @@ from scheduler.engine.state.families import get_families
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.what_if.result import Result
+from scheduler.what_if.shown_domain import select_shown_domain
 
 _MAX_BRICKS = MAX_CARDS * 250  # the most pods that common providers allow on a node
 _MAX_HOSTS = 10_000  # names of nodes, which take about 300 kB
@@ -36,7 +37,8 @@ def complete_nodes(result: Result, before: SimulationState, tiles: Mapping[str, 
     old = {node.name: node for node in record_nodes(before, before)}
     new = old | {node.name: node for node in pictures.nodes or ()}
     remaining = [new[name] for name, tile in tiles.items() if tile.state != "removed"]
-    blocking = {f"{blocker.namespace}/{blocker.name}" for blocker in result.blockers if blocker.kind == "Pod"}
+    blockers = select_shown_domain(result).blockers
+    blocking = {f"{blocker.namespace}/{blocker.name}" for blocker in blockers if blocker.kind == "Pod"}
     unreplaced = {move.pod for move in (*result.moves, *result.preempted) if not move.to}
     pictures.nodes = []
     for changed in mark_changes(old.values(), remaining):
@@ -50,7 +52,7 @@ def complete_nodes(result: Result, before: SimulationState, tiles: Mapping[str, 
 
 
 def _mark_stuck(node: PictureNode, blocking: set[str], unreplaced: set[str]) -> PictureNode:
-    """A pod that has left a working node stays an outline, so that the solid bricks add up to the node's figure."""
+    """A pod that has left a working node keeps that mark, so that the solid bricks add up to the node's figure."""
     if node.bricks is None:
         return node
     bricks = []

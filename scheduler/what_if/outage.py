@@ -282,7 +282,7 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
     }[result.verdict]
     damaged = [part.budgets_hold for _, part in parts if part.budgets_hold or part.verdict == "fails"]
     result.budgets_hold = bool(damaged) and all(damaged)
-    result.extend_summary(overall, "Each workload is listed at its worst.")
+    result.extend_summary(overall)
     return task, result
 
 

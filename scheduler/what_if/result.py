@@ -376,7 +376,7 @@ class Pictures(Struct, omit_defaults=True):
 
     `nodes` are recorded only for a page or an HTML report, and are completed like `after`. If they have no bricks,
     `hosts` has the nodes of each workload, by `KIND/NAMESPACE/NAME`, before or after the change.
-    With `is_comparison`, a node also shows its earlier figure. `undrawn_ready` counts the workloads that `ready` omits.
+    `is_comparison` is set if two states are compared. `undrawn_ready` counts the workloads that `ready` omits.
     """
 
     before: list[NodeTile] = []

@@ -51,7 +51,7 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     assert violations(page) == []
     page.get_by_label("Surge").fill("7")
     ask_once(page, "emptyDir data blocks 17 of 21 nodes")
-    expect(page.locator(".wall")).to_contain_text("replaced by new-4")
+    expect(page.locator(".wall")).to_contain_text("replaced")
     page.get_by_role("button", name="shop/reviews 10").click()
     expect(page.locator(".wall-node[data-highlighted] [data-mark=stuck][data-highlighted]")).to_have_count(10)
     assert find_layout_faults(page) == []

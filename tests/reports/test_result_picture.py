@@ -1,12 +1,19 @@
 """The picture of a what-if result is true, with recorded nodes and without them."""
 
+import re
+
 import msgspec
 import pytest
+from django.conf import settings
 
+from scheduler.reports.picture.wording import MEANINGS
 from scheduler.reports.result_picture import build_result_picture
+from scheduler.reports.what_if_page import build_result_page
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import Result
+from tests.diagnosis.subset_cases import build_united, settle
+from tests.fixes.dumps import dump
 from tests.what_if.asking import ask, load
 from tests.what_if.manifests import ZONE, deployment, node, pod, running, zoned_nodes
 
@@ -14,12 +21,16 @@ WEB = [*zoned_nodes(), *running(deployment("web", 3), "a1", "b1", "c1")]
 LARGE = [*(node(f"n{number}", "ab"[number % 2]) for number in range(200)), *running(deployment("web", 2), "n0", "n1")]
 
 
-def draw(objects, kind, **fields):
-    """Return the picture of the result as it is stored, and its nodes by name."""
+def record(objects, kind, **fields):
+    """Return the result as it is stored for a page."""
     result = Analysis(
         load(objects), Question(kind, seeds=1, **fields), suggests_fixes=False, records_nodes=True
     ).answer()
-    picture = build_result_picture(msgspec.json.decode(msgspec.json.encode(result), type=Result))
+    return msgspec.json.decode(msgspec.json.encode(result), type=Result)
+
+
+def draw(objects, kind, **fields):
+    picture = build_result_picture(record(objects, kind, **fields))
     return picture, {drawn.name: drawn for drawn in picture.nodes}
 
 
@@ -28,24 +39,52 @@ def list_marks(drawn):
 
 
 def test_a_lost_node_shows_which_of_its_pods_are_not_replaced():
-    picture, nodes = draw([*WEB, pod("bare", "a1")], "outage", nodes=("a1",))
-    assert (nodes["a1"].state, list_marks(nodes["a1"])) == ("lost", [("bare", "stuck"), ("web", "")])
-    assert [*list_marks(nodes["b1"]), *list_marks(nodes["c1"])].count(("web", "arrives")) == 1
-    assert picture.options.meanings["stuck"] == "not replaced"
+    _, nodes = draw([*WEB, pod("bare", "a1")], "outage", nodes=("a1",))
+    lost = nodes["a1"]
+    assert (lost.state, lost.note) == ("lost", "1 not replaced")
+    assert list_marks(lost) == [("bare", "stuck"), ("web", "would-leave")]
+    assert [*list_marks(nodes["b1"]), *list_marks(nodes["c1"])].count(("web", "would-arrive")) == 1
 
 
 def test_a_blocked_node_marks_the_pod_that_blocks_it():
     picture, nodes = draw([*WEB, pod("bare", "a1")], "drain", nodes=("a1",))
     assert (nodes["a1"].note, list_marks(nodes["a1"])) == ("blocked by bare", [("bare", "stuck"), ("web", "")])
-    assert (picture.changes, picture.options.meanings["stuck"]) == ([("no", "1 blocked")], "blocks")
+    assert picture.changes == [("no", "1 blocked")]
 
 
-@pytest.mark.parametrize(("surge", "fate"), [(0, "drained"), (1, "replaced by new-1")])
+@pytest.mark.parametrize(("surge", "fate"), [(0, "drained"), (1, "replaced")])
 def test_bricks_add_up_to_their_node_when_a_drain_loses_a_pod(surge, fate):
     _, nodes = draw([*WEB, pod("bare", "a1")], "drain", nodes=("a1",), force=True, surge=surge)
     assert nodes["a1"].note == f"{fate}, 1 not replaced"
     for drawn in nodes.values():
-        assert sum(brick.milli_cpu for brick in drawn.bricks if brick.mark != "leaves") == drawn.cpu.requested
+        assert sum(brick.milli_cpu for brick in drawn.bricks if brick.mark != "would-leave") == drawn.cpu.requested
+
+
+@pytest.mark.parametrize(
+    ("has_happened", "marks"), [(False, {"would-arrive", "would-leave"}), (True, {"arrives", "leaves"})]
+)
+def test_only_what_has_happened_is_drawn_as_done(has_happened, marks):
+    picture = build_result_picture(record(WEB, "drain", nodes=("a1",)), has_happened=has_happened)
+    assert {brick.mark for drawn in picture.nodes for brick in drawn.bricks} == {"", *marks}
+
+
+@pytest.mark.parametrize("label", [ZONE, "site"], ids=["bare pods", "subsets"])
+def test_the_page_of_several_outages_lists_and_draws_one_of_them(label):
+    bare = [*WEB, pod("first", "a1"), pod("second", "b1"), pod("third", "b1")]
+    objects = bare if label == ZONE else dump(settle(build_united()))
+    merged = record(objects, "outage", each=label)
+    single = record(objects, "outage", selector=f"{label}={merged.pictures.domain}")
+    shown, alone = (build_result_page(result, max_rows=100) for result in (merged, single))
+    assert shown.harmed or shown.rows
+    assert (shown.harmed, shown.rows, shown.map.nodes) == (alone.harmed, alone.rows, alone.map.nodes)
+
+
+def test_the_rows_of_a_small_cluster_have_the_words_of_the_legend():
+    script = (settings.BASE_DIR / "static/js/board/stage/bar-cell.js").read_text()
+    words = dict(re.findall(r"\['(\w+)', '([^']+)', \(pod\)", script))
+    signs = {"arriving": "would-arrive", "leaving": "would-leave", "new": "arrives"}
+    assert len(words) == 5
+    assert words == {sign: MEANINGS[signs.get(sign, sign)] for sign in words}
 
 
 def test_a_large_result_has_every_node_but_no_pods():

@@ -50,7 +50,7 @@ def test_a_release_marks_the_node_that_lacks_room_for_its_daemon_pod(cpu, states
 def test_a_surge_shows_the_old_node_removed_and_its_copy_added():
     result = ask(WEB, "drain", nodes=("a1", "b1"), surge=1)
     notes = [row[3] for row in build_result_map(result).layout.table.rows]
-    assert notes[:2] == ["replaced by new-1", "replaced by new-2"]
+    assert notes[:2] == ["replaced", "replaced"]
     after = get_states(result.pictures.after)
     assert (after["a1"], after["a1-new-1"]) == ("removed", "added")
 

@@ -16,6 +16,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU
 from scheduler.models import Cluster
 from scheduler.reports.picture.cluster import PictureOptions
+from scheduler.reports.picture.forecast import mark_addition, mark_moves, mark_removal
 from scheduler.reports.picture.plan import Plan
 from scheduler.services.latest_change import find_latest_change
 from scheduler.store.cache import LRUCache
@@ -59,20 +60,20 @@ class _Marker:
         for name, end in self._ends.items():
             exists = name in nodes and nodes[name].state != "removed"
             if exists and end.edited is None:
-                nodes[name] = replace(nodes[name], note="would be removed")
+                nodes[name] = mark_removal(nodes[name])
             elif not exists and end.edited and end.edited.node:
-                nodes[name] = replace(self._reader.read_empty_node(end.edited.node), state="added", is_future=True)
+                nodes[name] = mark_addition(self._reader.read_empty_node(end.edited.node))
         for name in nodes.keys() & self._marks.keys():
-            nodes[name] = replace(nodes[name], bricks=self._mark_bricks(nodes[name].bricks, self._marks[name]))
+            nodes[name] = self._mark_pods(nodes[name], self._marks[name])
         return list(nodes.values())
 
-    def _mark_bricks(self, present: Sequence[Brick] | None, marks: NodeMarks) -> tuple[Brick, ...]:
-        """A gauge has no `present` bricks, and gets only the marked ones."""
-        bricks = {brick.key: brick for brick in present or ()}
-        for pod in marks.departures:
-            brick = bricks.get(pod.info.key) or self._read_brick(pod)
-            bricks[brick.key] = replace(brick, mark="would-leave", workload="/".join(pod.owner))
-        return (*bricks.values(), *(replace(self._read_brick(pod), mark="would-arrive") for pod in marks.arrivals))
+    def _mark_pods(self, node: PictureNode, marks: NodeMarks) -> PictureNode:
+        bricks = {brick.key: brick for brick in node.bricks or ()}
+        departures = [
+            replace(bricks.get(pod.info.key) or self._read_brick(pod), workload="/".join(pod.owner))
+            for pod in marks.departures
+        ]
+        return mark_moves(node, departures, map(self._read_brick, marks.arrivals))
 
     def _read_brick(self, pod: OwnedPod) -> Brick:
         other = None if self._resource == CPU else dict(pod.info.requested).get(self._resource, 0)

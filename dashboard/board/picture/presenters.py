@@ -23,13 +23,6 @@ from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.services.remaining_steps import has_run_ended
 from scheduler.what_if.tense import Tense
 
-PLAYED_MEANINGS = {
-    "arrives": "arrived since the edit",
-    "leaves": "left",
-    "gain": "more since the edit",
-    "loss": "less",
-}
-
 
 class BoardPicture(Struct):
     """`moment` is "forecast", "running" or "ended" after an edit, and else "". The parts that follow `title` are HTML.
@@ -73,7 +66,7 @@ def present_picture(
     if (has_gaps or _is_outgrown(plan, marked)) and _has_ended(cluster, seq):
         marked = marked[: len(nodes)] if has_gaps else marked
         plan = plan_end(start, marked)
-    picture.add_nodes(marked, PictureOptions(is_board=True, meanings=PLAYED_MEANINGS, plan=plan))
+    picture.add_nodes(marked, PictureOptions(is_board=True, plan=plan))
     return picture
 
 

@@ -26,6 +26,7 @@ from scheduler.reports.picture.stacking import (
 from scheduler.reports.picture.wording import (
     FULL_PERCENT,
     STATE_WORDS,
+    WOULD_BE_REMOVED,
     describe_block,
     describe_gpus,
     describe_node,
@@ -97,7 +98,7 @@ def draw_card(card: NodeCard, style: WallStyle) -> Fragment:
         "taints": _list_taint_lines(card),
         "is_selectable": style.is_selectable and not node.joins_us and not node.is_future,
         "is_launching": bool(node.joins_us) or node.is_future or "starting" in node.flags,
-        "state_word": STATE_WORDS.get(node.state, ""),
+        "state_word": WOULD_BE_REMOVED if node.is_leaving else STATE_WORDS.get(node.state, ""),
         "figures": list_figures(node.cpu, node.memory),
         "gpus": describe_gpus(node.gpus, node.gpu_name) if node.gpus.allocatable else "",
         "gpu_squares": _list_gpu_squares(node.gpus),

@@ -1,6 +1,5 @@
 """Arranges a cluster's nodes by zone, as cards or gauges, and renders the picture with its legend."""
 
-import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -18,13 +17,12 @@ from scheduler.reports.picture.gauges import render_pool
 from scheduler.reports.picture.plan import COLUMNS, Layout, Plan, fits_cards
 from scheduler.reports.picture.plan import MAX_ROWS as MAX_ROWS
 from scheduler.reports.picture.wording import count_nodes, describe_size, list_meanings, name_zone
-from scheduler.reports.short_names import shorten_hosts
+from scheduler.reports.short_names import rank_name, shorten_hosts
 
 _CARD_LETTERS = 24  # of a name, which leaves half of a card's heading for the rest
 _WIDE_LETTERS = 48  # likewise
 _OMITTED_FACTS = ("zone", "type", "pool", "size")  # the heading has the zone, and a card short forms of the last two
 _MARKS = tuple(filter(None, get_args(Mark)))
-_DIGITS = re.compile(r"\d+")
 
 
 @dataclass(frozen=True)
@@ -112,14 +110,11 @@ def _group_nodes(nodes: Iterable[PictureNode], attribute: str) -> list[tuple[str
 
 
 @lru_cache(maxsize=8192)  # Kubernetes supports 5,000 nodes
-def _pad_numbers(name: str) -> str:
-    """Return a sort key by which `node-2` comes before `node-10`."""
-    return _DIGITS.sub(lambda digits: digits[0].zfill(12), name)
-
-
-@lru_cache(maxsize=8192)
 def _rank_node(node: PictureNode) -> tuple[bool, bool, str]:
-    return node.state == "added", node.is_launched, _pad_numbers(node.label or node.name)
+    """Nodes that would be added keep the order in which they come."""
+    if node.is_future:
+        return True, True, ""
+    return node.state == "added", node.is_launched, rank_name(node.label or node.name)
 
 
 def _split_into_columns(nodes: list[PictureNode], later: list[PictureNode]) -> list[list[PictureNode]]:
@@ -142,7 +137,7 @@ def _choose_facts(node: PictureNode, above: PictureNode | None, is_oversize: boo
         facts.append(describe_size(node))
     facts += [text for name, text in node.facts if name not in _OMITTED_FACTS]
     warnings = ["not to scale"] if is_oversize else []
-    if not has_taints and any("taint" in flag for flag in node.flags):
+    if not (has_taints and node.taints) and any("taint" in flag for flag in node.flags):
         warnings.append("tainted")
     ordered = warnings + facts if node.gpus.allocatable else facts + warnings  # GPUs leave little room
     return " · ".join(filter(None, ordered))

@@ -29,7 +29,11 @@ def render_pool(
 def _render_pool(pool: str, nodes: tuple[PictureNode, ...], urls: tuple[str, ...], is_selectable: bool) -> Fragment:
     places = enumerate(zip(nodes, urls, strict=True))
     gauges = [_render_gauge(node, url, is_selectable, at % _LINE_GAUGES == 0) for at, (node, url) in places]
-    working = [node for node in nodes if node.state not in STATE_WORDS and not (node.joins_us or node.is_future)]
+    working = [node for node in nodes if node.state not in STATE_WORDS and not node.joins_us]
+    if nodes[0].is_forecast:  # the loads are those at the end
+        working = [node for node in working if not node.is_leaving]
+    else:
+        working = [node for node in working if not node.is_future]
     figures = []
     if working and False not in {node.is_sized for node in working}:
         figures = list_figures(
@@ -74,6 +78,8 @@ def _choose_sign(node: PictureNode) -> str:
         return "launching"
     if node.is_future:
         return "future"
+    if node.is_leaving:
+        return "would-leave"
     if node.is_down:
         return "down"
     if node.state:
@@ -82,7 +88,7 @@ def _choose_sign(node: PictureNode) -> str:
         return "cordoned"
     if node.other and not node.other.allocatable:
         return "without"
-    if node.before is None or node.before.requested == node.bar.requested:
+    if node.before is None or node.is_forecast or node.before.requested == node.bar.requested:
         return ""
     return "gain" if node.bar.requested > node.before.requested else "loss"
 
@@ -91,7 +97,8 @@ def _choose_sign(node: PictureNode) -> str:
 def _render_gauge(node: PictureNode, url: str, is_selectable: bool, starts_line: bool) -> Fragment:
     """There are thousands, for which a template is too slow."""
     sign = _choose_sign(node)
-    attributes = {"data-node": node.name, "data-level": str(_compute_level(node.bar)), "title": describe_node(node)}
+    now = node.before if node.is_forecast and node.before else node.bar
+    attributes = {"data-node": node.name, "data-level": str(_compute_level(now)), "title": describe_node(node)}
     if starts_line:
         attributes["data-part"] = ""
     if sign:
@@ -100,10 +107,14 @@ def _render_gauge(node: PictureNode, url: str, is_selectable: bool, starts_line:
         attributes["data-before"] = str(_compute_level(node.before))
     if node.is_future:
         attributes["data-future"] = ""
-    changes = _group_changes(node) if node.bricks else {}
-    for block in changes.values():
+    changes: dict[str, str] = {}
+    for block in _group_changes(node) if node.bricks else ():
         attributes["title"] += f". {describe_change(block)}"
-    if node.joins_us or node.is_future:
+        changes[block.first.mark] = _render_change(block.first.mark, block.amount, node, len(block.bricks))
+    if gain := node.bar.requested - now.requested:  # its pods were not recorded
+        mark = "would-arrive" if gain > 0 else "would-leave"
+        changes[mark] = _render_change(mark, abs(gain), node)
+    if is_selectable and (node.joins_us or node.is_future):
         attributes |= {"role": "option", "aria-disabled": "true"}
     elif is_selectable:
         attributes |= {"role": "option", "data-select": f"node:{node.name}"}
@@ -114,16 +125,17 @@ def _render_gauge(node: PictureNode, url: str, is_selectable: bool, starts_line:
     tag = "a" if "href" in attributes else "i"
     written = " ".join(f'{name}="{escape(value)}"' for name, value in attributes.items())
     start = "\n" if starts_line else ""
-    marks = "".join([_render_change(block, node) for block in changes.values()])
+    marks = "".join(changes.values())
     return Fragment(SafeString(f"{start}<{tag} {written}>{marks}</{tag}>"), frozenset({sign, *changes}))
 
 
-def _group_changes(node: PictureNode) -> dict[str, Block]:
+def _group_changes(node: PictureNode) -> list[Block]:
     """Return a forecast's bricks by their mark."""
-    groups = {mark: [brick for brick in node.bricks or () if brick.mark == mark] for mark in _FORECAST_MARKS}
-    return {mark: Block(tuple(bricks)) for mark, bricks in groups.items() if bricks}
+    groups = (tuple([brick for brick in node.bricks or () if brick.mark == mark]) for mark in _FORECAST_MARKS)
+    return [Block(bricks) for bricks in groups if bricks]
 
 
-def _render_change(block: Block, node: PictureNode) -> str:
-    level = _compute_level(Load(block.amount, node.bar.allocatable))
-    return f'<b data-sign="{block.first.mark}" data-level="{level}" data-pods="{len(block.bricks)}"></b>'
+def _render_change(mark: str, amount: int, node: PictureNode, pods: int = 0) -> str:
+    level = _compute_level(Load(amount, node.bar.allocatable))
+    number = f' data-pods="{pods}"' if pods else ""
+    return f'<b data-sign="{mark}" data-level="{level}"{number}></b>'

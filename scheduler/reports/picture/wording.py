@@ -24,9 +24,9 @@ _MEANING_FORMATS = {
     "terminating": "Terminating",
     "unready": "not Ready",
     "selected": "selected",
-    "stuck": "affected",
-    "arrives": "arrives",
-    "leaves": "leaves",
+    "stuck": "has or causes a problem",
+    "arrives": "new",
+    "leaves": "left",
     "would-arrive": "would arrive",
     "would-leave": "would leave",
     "gain": "more requested",
@@ -41,8 +41,9 @@ _MEANING_FORMATS = {
     "future": "would be added",
     "removed": "removed",
 }
-"""The legend's entries, in order."""
+"""The legend's entries, in order. static/js/board/stage/bar-cell.js has the same words."""
 MEANINGS = {sign: text.format(resource=CPU) for sign, text in _MEANING_FORMATS.items()}
+WOULD_BE_REMOVED = "would be removed"
 _MAX_BARE_LETTERS = 2  # of a zone such as `a`, `1` or `1c`
 
 
@@ -75,6 +76,8 @@ def describe_node(node: PictureNode) -> str:
     facts = [node.name]
     if node.state in ("lost", "added", "removed"):
         facts.append(node.state)
+    if node.is_leaving:
+        facts.append(WOULD_BE_REMOVED)
     facts += [flag for flag in node.flags if not (node.taints and "taint" in flag)]
     facts += [f"taint {taint}" for taint in node.taints]
     if node.state not in ("lost", "removed"):
@@ -147,6 +150,8 @@ def count_nodes(nodes: Sequence[PictureNode]) -> list[tuple[str, str]]:
         counts.insert(0, ("", count(earlier, "node")))
     if states["added"]:
         counts.append(("added", f"+ {states['added']:,} added"))
+    if removed := sum([node.is_leaving for node in nodes]):
+        counts.append(("removed", f"{removed:,} {WOULD_BE_REMOVED}"))
     if future := sum([node.is_future for node in nodes]):
         counts.append(("added", f"+ {future:,} {MEANINGS['future']}"))
     return counts
