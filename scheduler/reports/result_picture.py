@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 
 from msgspec.structs import replace
@@ -84,9 +84,10 @@ def build_result_picture(result: Result, *, has_happened: bool = False) -> Resul
     )
 
 
-def _list_as_forecast(result: Result, nodes: Iterable[PictureNode]) -> list[PictureNode]:
+def _list_as_forecast(result: Result, nodes: Collection[PictureNode]) -> list[PictureNode]:
     """Return the nodes in the order of their launch. A lost one is recorded with its earlier pods, and no marks."""
     replaced = {move.pod for move in result.moves if move.to}
+    replaced |= {brick.key for node in nodes for brick in node.bricks or () if brick.mark == "arrives"}
     ranks = {launch.node: rank for rank, launch in enumerate(result.launches)}
     marked = []
     for node in sorted(nodes, key=lambda node: (ranks.get(node.name, -1), rank_name(node.name))):

@@ -1,6 +1,7 @@
 """Plays a cluster with an edit and without it, and judges the difference."""
 
 from collections.abc import Collection, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.review import list_launches
@@ -122,9 +123,7 @@ class RunPair:
         task = self.assessment.finish()
         self.result = task.result
         self._judge_lost_pods()
-        failures = find_node_failures(self.edited.after, self.edited.events)
-        for row in self.result.workloads if failures else ():
-            record_downtime(self.assessment, row, failures)
+        self._record_downtimes()
         has_choices = task.repeat and bool(self.differences.effects) and not self.baseline.is_large
         self.may_depend_on_ties = has_choices and self.result.verdict == "ok"
 
@@ -171,6 +170,18 @@ class RunPair:
         for key in self.differences.starved:  # the other run's end does not show the pods that have finished
             if key[0] in MANAGED and summarize_workload(state, key).health is not Health.WHOLE:
                 assessment.required.setdefault(key, "updated")
+
+    def _record_downtimes(self) -> None:
+        """A pod that only the other run puts on a node is not interrupted by that node's failure."""
+        failures = find_node_failures(self.edited.after, self.edited.events)
+        if not failures:
+            return
+        lives = chain.from_iterable(self.edited.lives.by_name.values())
+        hit = {life.controller for life in lives if life.node in failures}
+        hit |= {key for key, end in self.assessment.counts.items() for pod in end.pods if pod.node_name in failures}
+        for row in self.result.workloads:
+            if row.controller in hit:
+                record_downtime(self.assessment, row, failures)
 
     def _judge_lost_pods(self) -> None:
         """Fail what the edit keeps from running while it exists, and doubt what only a real controller replaces."""

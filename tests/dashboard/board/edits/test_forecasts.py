@@ -12,17 +12,20 @@ from scheduler.admin.action_page import CONFIRMED
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.sources import Source
 from scheduler.models import Node, Pod
+from scheduler.reports.result_picture import build_result_picture
 from scheduler.selectors.edit_warnings import load_edit_warnings
 from scheduler.services.draws import use_keyed_draws
+from scheduler.services.forecasts import get_pair
 from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.services.reruns import edit_at
 from scheduler.services.workloads import workloads_scale
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
+from scheduler.what_if.forecast.report import complete_result
 from tests import twins
 from tests.agreement.change_cases import generate_case
 from tests.dashboard.board.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
-from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last
+from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last, get_last_edit
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
@@ -103,6 +106,18 @@ def test_a_victim_is_in_the_sentence(tmp_path):
     )
     assert outcome.played_heading == outcome.heading.replace("would **preempt**", "**preempted**")
     assert "`default/web` would be down for a while. `default/big` would go to `a`." in outcome.details
+
+
+def test_a_pod_that_was_yet_to_go_to_a_lost_node_is_not_interrupted(tmp_path):
+    running = build.running(build.deployment("web", 1), "a")
+    cluster = import_objects(tmp_path, [a_node("a", cpu="64"), a_node("b"), *running, a_pod("waiting", cpu="2")])
+    patch(cluster, ("Node", "", "a"), {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})
+    pair = get_pair(cluster, [get_last_edit(cluster)])
+    assert [run.after.pod("default/waiting").node_name for run in (pair.without, pair.edited)] == ["a", "b"]
+    assert [row.name for row in pair.result.workloads if row.down_seconds is not None] == ["web"]
+    nodes = build_result_picture(complete_result(pair, forecast_last(cluster).outcome)).nodes
+    marks = [(node.name, brick.mark) for node in nodes for brick in node.bricks if brick.key == "default/waiting"]
+    assert marks == [("a", "would-leave"), ("b", "would-arrive")]
 
 
 @pytest.mark.slow
