@@ -156,9 +156,7 @@ def _name_group(group: WorkloadGroup, moment: Moment, *, is_first: bool) -> str:
     subject = count(number, "pod") if are_pods else count(number, "workload") if is_first else f"{number:,}"
     tense = Tense.PRESENT if moment == "ended" else Tense.CONDITIONAL
     if group.fate == "down":
-        if moment != "ended":
-            return f"{subject} would go down, and come back"
-        return f"{subject} was down, and is back" if number == 1 else f"{subject} were down, and are back"
+        return f"{subject} {'went' if moment == 'ended' else 'would go'} down for a while"
     if group.fate == "short":
         verb = "would be" if moment != "ended" else "was" if number == 1 else "were"
         return f"{subject} more {verb} short for a while"

@@ -28,7 +28,7 @@ QUESTIONS = [
 def expect_short_result(page, heading):
     expect(page.locator("h1:has(.chip)")).to_contain_text(heading, timeout=90_000)
     page.wait_for_load_state()
-    expect(page.locator(".wall")).to_be_in_viewport(ratio=1)
+    expect(page.locator(".page-picture")).to_be_in_viewport(ratio=1)
     assert page.evaluate("document.documentElement.scrollHeight") <= MAX_HEIGHT, heading
     assert not any(word in page.locator("main > .doc").inner_text() for word in ("seed", " event ")), heading
 
@@ -75,7 +75,8 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
         for label, text in inputs.items():
             page.get_by_label(label).fill(text)
         ask_once(page, heading)
-    expect(page.get_by_role("group", name="Harmed workloads")).to_contain_text("would go down, and come back")
+    expect(page.get_by_role("group", name="Harmed workloads")).to_contain_text("would go down for a while")
+    expect(page.get_by_role("group", name="Harmed workloads")).to_be_in_viewport(ratio=1)
     page.get_by_text("Details", exact=True).click()
     expect(page.get_by_role("region", name="Recovery").locator("[data-drawn]")).to_be_visible(timeout=15_000)
     assert violations(page) == []

@@ -68,7 +68,7 @@ def test_the_report_has_the_pictures_and_the_cause_but_loads_nothing(operator):
 @pytest.mark.slow
 def test_bricks_are_stored_for_the_page_but_are_not_in_the_json(operator):
     job = answer(operator, kind="outage", selector="a1")
-    assert 'data-mark="arrives"' in operator.get(f"{PAGE}{job.pk}/").text
+    assert 'data-mark="would-arrive"' in operator.get(f"{PAGE}{job.pk}/").text
     assert "nodes" not in operator.get(f"{PAGE}{job.pk}/result.json").json()["pictures"]
 
 
