@@ -31,6 +31,8 @@ COLUMNS = ("Calls", *_MARKERS, "Map tasks", "CPU ms", "Peak MiB", "All MiB")
 
 
 class Function(NamedTuple):
+    """Without a `module`, it stands for the queries of the callers in `name`."""
+
     process: str
     module: str
     name: str
@@ -70,7 +72,8 @@ class Work:
             "scheduler.execution.tasks", ("map_range", "map_whole")
         )
         memory = {"Peak MiB": self.peak_mib.get(self._find_busiest(), 0), "All MiB": sum(self.peak_mib.values())}
-        return {"Calls": sum(self.calls.values()), **marked, "CPU ms": 1000 * self.cpu_seconds, **memory}
+        calls = sum(count for function, count in self.calls.items() if function.module)
+        return {"Calls": calls, **marked, "CPU ms": 1000 * self.cpu_seconds, **memory}
 
     def _find_busiest(self) -> str:
         totals = Counter[str]()
@@ -145,20 +148,22 @@ class Meter:
 
 
 _GROUPS: dict[str, Callable[[Function], str]] = {
-    "process": lambda one: one.process,
-    "package": lambda one: ".".join(one.module.split(".")[:2]),
-    "module": lambda one: f"{one.process}: {one.module}",
-    "function": lambda one: f"{one.process}: {one.module}.{one.name}",
+    "Calls by process": lambda one: one.module and one.process,
+    "Calls by package": lambda one: ".".join(one.module.split(".")[:2]),
+    "Calls by module": lambda one: one.module and f"{one.process}: {one.module}",
+    "Calls by function": lambda one: one.module and f"{one.process}: {one.module}.{one.name}",
+    "Queries by caller": lambda one: "" if one.module else f"{one.process}: {one.name}",
 }
 
 
 def print_top(works: list[Work], limit: int) -> None:
-    """Print where the first work's calls went, and beside them those of the baseline, if there is one."""
+    """Print where the first work's calls and queries went, and beside them those of the baseline, if there is one."""
     for title, name_group in _GROUPS.items():
         totals = [Counter[str]() for _ in works]
         for work, total in zip(works, totals, strict=True):
             for function, count in work.calls.items():
-                total[name_group(function)] += count
-        print(f"  Calls by {title}" + (", and the baseline's" if len(works) > 1 else ""))
+                if group := name_group(function):
+                    total[group] += count
+        print(f"  {title}" + (", and the baseline's" if len(works) > 1 else ""))
         for group, _ in (+totals[0]).most_common(limit):
-            print(*(f"{total[group]:z12,.0f}" for total in totals), f" {group}", flush=True)
+            print(*(f"{total[group]:z12,.1f}" for total in totals), f" {group}", flush=True)
