@@ -5,8 +5,9 @@ from `hand-out`. All log in at once, and start kubectl with an empty cache. They
 `kubectl get pods -w` open, and write or press Step after each pause, without waiting for the board.
 
 The whole class and one user take turns. The board's wait lasts from the start of an action until the board shows its
-result, with the forecast and after any run. An action's cost is the CPU of all server processes, with PostgreSQL, Redis
-and nginx, less what they use while nobody is connected. Nothing is subtracted from a web process's figures.
+result, with the forecast and after any run, and the frame's wait until it shows the action at all. An action's cost is
+the CPU of all server processes, with PostgreSQL, Redis and nginx, less what they use while nobody is connected. Nothing
+is subtracted from a single process's figures.
 
 Exits with status 1 on any error, if a board does not end on its cluster's last event, or if an action costs the class
 over 1.5 times what it costs one user.
@@ -113,9 +114,10 @@ class _Student:
         wait_until(lambda: self.tab.is_settled(self._read_seq()), 0.5, describe=lambda: "a board shows its last event")
         _errors.extend(["a busy server refused a part of a board"] * self.tab.refusals)
         for began, seq in actions:
-            shown_at = next(moment for moment, drawn_seq in self.tab.drawn if drawn_seq >= seq)
-            if shown_at > began:  # or else the action changed nothing
-                _waits["Board"].append(shown_at - began)
+            for name, moments in (("Frame", self.tab.framed), ("Board", self.tab.drawn)):
+                shown_at = next(moment for moment, shown_seq in moments if shown_seq >= seq)
+                if shown_at > began:  # or else the action changed nothing
+                    _waits[name].append(shown_at - began)
 
     def _read_seq(self) -> int:
         """Ask the database, which adds no work to a web process."""
@@ -173,11 +175,12 @@ def _report_lesson(team: Team, users: int, works: dict[str, Work], idle_cores: f
         p95 = quantiles(waits, n=20, method="inclusive")[-1]
         print(f"  {name:8} median {median(waits):.2f} s, p95 {p95:.2f} s, longest {max(waits):.2f} s")
     _waits.clear()
+    print("  Cores   ", ", ".join(f"{name} {work.cpu_seconds / work.seconds:.2f}" for name, work in works.items()))
     for number, name in enumerate(team.webs, 1):
         work = works[name].scale(1 / actions)
         figures = work.summarize()
         counts = "{Calls:,.0f} calls, {Queries:.0f} queries, {Requests:.1f} requests, ".format_map(figures)
-        load = f"{work.cpu_seconds / work.seconds:.2f} cores, peak {work.peak_mib[name]:.0f} MiB"
+        load = f"peak {work.peak_mib[name]:.0f} MiB"
         print(
             f"  Web {number}    {load}; an action: {counts if work.calls else ''}{figures['CPU ms']:.0f} CPU ms",
             flush=True,

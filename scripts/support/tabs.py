@@ -54,6 +54,7 @@ class Tab:
         self.at: int | None = None  # the past event on screen
         self.cluster: _Json = {}
         self.drawn: list[tuple[float, int]] = []  # when each event was shown: paused, with its status and forecast
+        self.framed: list[tuple[float, int]] = []  # when each event first came, running or not
         self.sent: list[str] = []  # the requests, and the queries of the subscriptions
         self.refusals = 0
         self.received = 0  # bytes
@@ -200,6 +201,7 @@ class FrameTab(Tab):
 
     def _show(self, frame: _Json) -> None:
         self._frame, self.cluster = frame, frame["cluster"]
+        self.framed.append((time.monotonic(), self.cluster["seq"]))
         if frame.get("stamp") and not frame.get("awaits_simulation") and not self._is_running():
             self.drawn.append((time.monotonic(), self.cluster["seq"]))
 
@@ -257,6 +259,7 @@ class _StatusTab(Tab):
     def _receive(self, message: _Json) -> None:
         if message["type"] == "news" and not self.at:
             self.cluster = message["state"]["cluster"]
+            self.framed.append((time.monotonic(), self.cluster["seq"]))
             self._has_rows = bool(message["state"].get("step_rows", self._has_rows))
         if self._is_running():
             self._status_seq = self._awaited_seq = 0
