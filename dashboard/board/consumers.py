@@ -14,7 +14,8 @@ from django.db import OperationalError
 
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
-from dashboard.board.poller import Status, Viewer, get_poller, is_logged_in
+from dashboard.board.poller import Status, get_poller
+from dashboard.board.viewers import Viewer, is_logged_in
 from dashboard.layer import close_channel
 from scheduler.models import Cluster
 from scheduler.services.restrictions import DemoVisitor

@@ -202,7 +202,9 @@ def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
     """Return the number and the row of the edit that begins at an event."""
     lineage = store.lineage(cluster.pk, first_seq)
     marks = select_kept(load_edit_marks(cluster.pk), lineage)
-    return _count_edits(marks), Edit.objects.get(cluster_id=cluster.pk, first_seq=first_seq)
+    for edit in load_edit_rows(cluster.pk, [first_seq]):
+        return _count_edits(marks), edit
+    raise Edit.DoesNotExist(f"No edit begins at event {first_seq}.")
 
 
 def number_edits(parts: Iterable[Edit | EditMark]) -> dict[int, int]:

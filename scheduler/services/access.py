@@ -29,9 +29,9 @@ def may_view_sensitive(user: AbstractUser | AnonymousUser, cluster_id: int | Non
     """Return whether the user may see the sensitive values of this cluster or, without one, of any."""
     if not (user.is_authenticated and user.is_active):
         return False
-    if user.has_perm(VIEW_SENSITIVE):
-        return True
-    return cluster_id is not None and _load_copies(user).get(cluster_id, False)
+    if cluster_id is not None and not user.is_superuser and _load_copies(user).get(cluster_id):
+        return True  # this takes one plain query, and the permissions two of the ORM
+    return user.has_perm(VIEW_SENSITIVE)
 
 
 def owns_copy(user: AbstractUser, cluster_id: int) -> bool:

@@ -5,7 +5,6 @@ from itertools import groupby
 from typing import Any, NamedTuple, TypeVar
 
 import msgspec
-from django.db import connection
 
 from scheduler import store
 from scheduler.engine.commands import Command, InitializeObjects
@@ -16,6 +15,7 @@ from scheduler.engine.objects.kinds import api_kind, is_custom_kind
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.definitions import load_definitions
+from scheduler.store.clusters import read_mark_rows
 from scheduler.store.log import read_cluster_column
 
 _Journal = Sequence[tuple[Command, Sequence[Event]]]
@@ -23,11 +23,6 @@ _LOGGED = ("manifest", "steps", "configuration", "settings")
 SETTING_EVENTS = ("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled", "TieWinnerChosen")
 """The kinds of event by which a user changes something other than an object."""
 _CHANGES = frozenset({"ObjectAdded", "ObjectUpdated", "ObjectDeleted", *SETTING_EVENTS})
-_MARKS = f"""
-    SELECT first_seq, last_seq, end_seq, CASE WHEN outcome IS NULL THEN end_seq ELSE last_seq END,
-        replaced_seq, session, is_inert
-    FROM {Edit._meta.db_table} WHERE cluster_id = %s ORDER BY first_seq
-"""
 
 
 def get_snapshot_seq(cluster: Cluster) -> int:
@@ -52,10 +47,8 @@ class EditMark(NamedTuple):
 
 
 def load_edit_marks(cluster_id: int) -> list[EditMark]:
-    """Return the marks of all edits, undone or not, in order. The ORM would take far longer than the query."""
-    with connection.cursor() as cursor:
-        cursor.execute(_MARKS, [cluster_id])
-        return list(map(EditMark._make, cursor.fetchall()))
+    """Return the marks of all edits, undone or not, in order."""
+    return [EditMark._make(row[:-1]) for row in read_mark_rows(cluster_id)]
 
 
 _Part = TypeVar("_Part", bound=Edit | EditMark)

@@ -3,19 +3,16 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from django.db import connection
-
 from scheduler import store
 from scheduler.models import Cluster
-from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import EditMark, get_snapshot_seq, group_commands, is_applied_fix, load_edit_marks
 from scheduler.services.history import find_previous_seq, is_in_lineage
+from scheduler.store.clusters import read_mark_rows
 
 MAX_CHANGE_EVENTS = 50_000  # as many as the timeline folds at once
 KEYED_DRAWS_SESSION = "podium:keyed-draws"
 """This edit is a change of its own, because a forecast needs the same draws in both of its runs."""
 _MAX_COMMANDS = 100  # each frame loads their rows
-_INTERRUPTIONS = f"SELECT first_seq FROM {Edit._meta.db_table} WHERE cluster_id = %s AND interrupts_run"
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +75,7 @@ def _find_last_write(command: Sequence[EditMark]) -> int:
 def _select_joined(cluster: Cluster, commands: list[list[EditMark]]) -> list[list[EditMark]]:
     """Return the last command, with those before it whose run it has interrupted."""
     joined = commands[-1:]
-    interruptions = _load_interruptions(cluster.pk) if commands[1:] else set()
+    interruptions = {row[0] for row in read_mark_rows(cluster.pk) if row[-1]} if commands[1:] else set()
     for earlier in reversed(commands[-_MAX_COMMANDS:-1]):
         first, last = joined[0][0], earlier[-1]
         if first.session and first.session == last.session:  # another client's inert write came between
@@ -93,10 +90,3 @@ def _select_joined(cluster: Cluster, commands: list[list[EditMark]]) -> list[lis
             break
         joined.insert(0, earlier)
     return joined
-
-
-def _load_interruptions(cluster_id: int) -> set[int]:
-    """The ORM would take far longer than the query."""
-    with connection.cursor() as cursor:
-        cursor.execute(_INTERRUPTIONS, [cluster_id])
-        return {first_seq for (first_seq,) in cursor.fetchall()}

@@ -6,7 +6,8 @@ from django.utils.safestring import SafeString
 
 from scheduler.engine.formatting import count
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
-from scheduler.models import Cluster, Event, QueueEntry
+from scheduler.models import Cluster, QueueEntry
+from scheduler.store.log import EventRange, list_departures_from_queues
 
 MAX_LINKED_PODS = 5
 BLOCKED_QUEUES = (UNSCHEDULABLE, GATED)
@@ -17,11 +18,8 @@ def list_requeued_pods(cluster_id: int, first: int, last: int) -> dict[str, list
 
     They are grouped by target queue, in the order of the moves.
     """
-    rows = Event.objects.filter(
-        cluster_id=cluster_id, kind="PodMoved", seq__range=(first, last), source__in=BLOCKED_QUEUES
-    )
     found: dict[str, list[str]] = {}
-    for key, target in rows.order_by("seq").values_list("object_key", "target"):
+    for key, target in list_departures_from_queues(cluster_id, EventRange(first - 1, last), BLOCKED_QUEUES):
         if target not in ("", *BLOCKED_QUEUES):
             found.setdefault(target, []).append(key.removeprefix("Pod/"))
     return found

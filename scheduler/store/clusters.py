@@ -1,13 +1,19 @@
 """The rows of clusters and edits that each slice of a run and each frame reads."""
 
 from datetime import datetime
+from typing import Any
 
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.store.log import KEYS
-from scheduler.store.queries import Columns, add_time_zone, format_placeholders, read_rows
+from scheduler.store.queries import Columns, add_time_zone, format_placeholders, read_rows, read_rows_once
 
 _CLUSTER, _EDIT = Columns(Cluster), Columns(Edit)
+_MARKS = f"""
+    SELECT first_seq, last_seq, end_seq, CASE WHEN outcome IS NULL THEN end_seq ELSE last_seq END,
+        replaced_seq, session, is_inert, interrupts_run
+    FROM {_EDIT.table} WHERE cluster_id = %s ORDER BY first_seq
+"""
 
 
 def find_cluster(cluster_id: int) -> Cluster | None:
@@ -30,3 +36,8 @@ def load_edit_rows(cluster_id: int, first_seqs: list[int]) -> list[Edit]:
         which = f"cluster_id = %s AND first_seq IN {format_placeholders(part)} ORDER BY first_seq"
         rows += read_rows(f"SELECT {_EDIT.sql} FROM {_EDIT.table} WHERE {which}", cluster_id, *part)
     return list(map(_EDIT.build_instance, rows))
+
+
+def read_mark_rows(cluster_id: int) -> list[tuple[Any, ...]]:
+    """Return the fields of each edit's `EditMark`, and then whether it has interrupted a run."""
+    return read_rows_once(_MARKS, cluster_id)

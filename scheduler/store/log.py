@@ -17,7 +17,8 @@ from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.store import step_references
 from scheduler.store.pool import Identity
-from scheduler.store.queries import read_rows
+from scheduler.store.queries import format_placeholders, read_rows, read_rows_once
+from scheduler.store.recalled import get_recalled, recall_rows, remember
 from scheduler.store.summary import LogSummary, get_summary, load_summary
 
 CHUNK = 2_000
@@ -104,12 +105,14 @@ def events_between(cluster_id: int, after: int, last: int) -> Iterator[Happened]
 def events_in(cluster_id: int, stretches: Sequence[EventRange]) -> Iterator[Happened]:
     """Yield the events in the given ascending ranges of event numbers. Nearby ranges share a query."""
     statement = f"SELECT seq, at_us, version, kind, payload {_LOG} AND {_WITHIN} ORDER BY seq"
-    rows: dict[int, tuple[Any, ...]] = {}
+    recalled = get_recalled(cluster_id, stretches[-1].last) if stretches else None
+    rows: dict[Any, tuple[Any, ...]] = recalled or {}
     for stretch in stretches:
         for seq in range(stretch.after + 1, stretch.last + 1):
             if seq not in rows:
-                end = min(seq - 1 + CHUNK, stretches[-1].last)
-                rows = {row[0]: row for row in read_rows(statement, cluster_id, seq - 1, end)}
+                found = read_rows(statement, cluster_id, seq - 1, min(seq - 1 + CHUNK, stretches[-1].last))
+                rows = {row[0]: row for row in found}
+                remember(recalled, found, rows)
             if seq not in rows:
                 raise UnreadableEvent(seq, f"The log of cluster {cluster_id} has no event {seq}.")
             _, at_us, version, kind, payload = rows[seq]
@@ -130,13 +133,14 @@ def expand_payload(cluster_id: int, payload: dict[str, Any]) -> dict[str, Any]:
 
 def newest_of_kind(cluster_id: int, kind: str, after: int, last: int, limit: int = 1) -> list[EventRow]:
     """Return the last `limit` events of a kind with after < seq ≤ last, newest first."""
-    return _query_events(f"{_WITHIN} AND kind = %s ORDER BY seq DESC LIMIT %s", cluster_id, after, last, kind, limit)
+    which = f"{_WITHIN} AND kind = %s ORDER BY seq DESC LIMIT %s"
+    return _query_events(cluster_id, last, which, after, last, kind, limit)
 
 
 def find_added_objects(cluster_id: int, object_kind: str, after: int, last: int, limit: int) -> list[EventRow]:
     """Return the first `limit` events with after < seq ≤ last that added an object of a kind, even if undone."""
     which = f"{_WITHIN} AND kind = %s AND object_key LIKE %s ORDER BY seq LIMIT %s"
-    return _query_events(which, cluster_id, after, last, "ObjectAdded", f"{object_kind}/%", limit)
+    return _query_events(cluster_id, last, which, after, last, "ObjectAdded", f"{object_kind}/%", limit)
 
 
 def find_unchanged_seq(cluster_id: int, seq: int) -> int:
@@ -152,20 +156,27 @@ def find_unchanged_seq(cluster_id: int, seq: int) -> int:
 def find_last_binding(cluster_id: int, after: int, last: int) -> int:
     """Return the last event with after < seq ≤ last that ended a cycle with a binding, or 0."""
     is_bound = "outcome > '' AND outcome = 'bound'"  # the index has the first condition
-    return int(read_rows(f"SELECT MAX(seq) {_LOG} AND {_WITHIN} AND {is_bound}", cluster_id, after, last)[0][0] or 0)
+    statement = f"SELECT MAX(seq) {_LOG} AND {_WITHIN} AND {is_bound}"
+    return int(recall_rows(cluster_id, last, statement, cluster_id, after, last)[0][0] or 0)
 
 
 def read_cluster_column(cluster_id: int, column: Literal["name", "seq", "snapshot_seq"]) -> Any:
     """Raises `Cluster.DoesNotExist`."""
-    rows = read_rows(f"SELECT {column} FROM {Cluster._meta.db_table} WHERE id = %s", cluster_id)
+    read = read_rows_once if column == "snapshot_seq" else read_rows
+    rows = read(f"SELECT {column} FROM {Cluster._meta.db_table} WHERE id = %s", cluster_id)
     if not rows:
         raise Cluster.DoesNotExist(f"Cluster {cluster_id} not found.")
     return rows[0][0]
 
 
 def count_saved_forecasts(cluster_id: int) -> int:
-    query = f"SELECT COUNT(*) FROM {Edit._meta.db_table} WHERE cluster_id = %s AND forecast IS NOT NULL"
-    return int(read_rows(query, cluster_id)[0][0])
+    return count_forecasts_by_cluster([cluster_id]).get(cluster_id, 0)
+
+
+def count_forecasts_by_cluster(cluster_ids: Sequence[int]) -> dict[int, int]:
+    """Count the saved forecasts of the clusters that have any."""
+    which = f"cluster_id IN {format_placeholders(cluster_ids)} AND forecast IS NOT NULL GROUP BY cluster_id"
+    return dict(read_rows(f"SELECT cluster_id, COUNT(*) FROM {Edit._meta.db_table} WHERE {which}", *cluster_ids))
 
 
 def read_time(cluster_id: int, seq: int) -> int | None:
@@ -174,12 +185,15 @@ def read_time(cluster_id: int, seq: int) -> int | None:
 
 
 def read_times(cluster_id: int, seqs: Sequence[int]) -> dict[int, int]:
-    times: dict[int, int] = {}
-    for first in range(0, len(seqs), KEYS):
-        part = seqs[first : first + KEYS]
-        times.update(
-            read_rows(f"SELECT seq, at_us {_LOG} AND seq IN ({', '.join(['%s'] * len(part))})", cluster_id, *part)
-        )
+    recalled = get_recalled(cluster_id, max(seqs, default=0))
+    known = recalled or {}
+    times = {seq: row[1] for seq in seqs if (row := known.get(seq) or known.get(("time", seq)))}
+    missing = [seq for seq in seqs if seq not in times] if times else seqs
+    for first in range(0, len(missing), KEYS):
+        part = missing[first : first + KEYS]
+        rows = read_rows(f"SELECT seq, at_us {_LOG} AND seq IN {format_placeholders(part)}", cluster_id, *part)
+        remember(recalled, rows, {("time", row[0]): row for row in rows})
+        times.update(rows)
     return times
 
 
@@ -192,7 +206,7 @@ def find_newest_per_object(cluster_id: int, kind: str, object_keys: Sequence[str
     for first in range(0, len(object_keys), KEYS):
         keys = object_keys[first : first + KEYS]
         which = f"seq IN ({newest} AND object_key IN ({', '.join(['%s'] * len(keys))}) GROUP BY object_key)"
-        yield from _query_events(which, cluster_id, kind, *ends, cluster_id, *keys)
+        yield from _query_events(cluster_id, last, which, kind, *ends, cluster_id, *keys)
 
 
 def events_of_cycle(cluster_id: int, number: int, last: int) -> list[EventRow]:
@@ -200,13 +214,20 @@ def events_of_cycle(cluster_id: int, number: int, last: int) -> list[EventRow]:
 
     If the cycle's number was reused after an undo, the events of both cycles are returned.
     """
-    return _query_events("cycle = %s AND seq <= %s ORDER BY seq", cluster_id, number, last)
+    return _query_events(cluster_id, last, "cycle = %s AND seq <= %s ORDER BY seq", number, last)
 
 
 def list_later_kinds(cluster_id: int, object_key: str, after: int, patch_text: str) -> list[tuple[Any, ...]]:
     """Return the number and kind of an object's later events, without the patches that lack `patch_text`."""
     which = "object_key = %s AND seq > %s AND (kind <> 'ObjectPatched' OR payload LIKE %s) ORDER BY seq"
     return read_rows(f"SELECT seq, kind {_LOG} AND {which}", cluster_id, object_key, after, f"%{patch_text}%")
+
+
+def list_departures_from_queues(cluster_id: int, part: EventRange, queues: Sequence[str]) -> list[tuple[Any, ...]]:
+    """Return the object key and the target of each move of a pod out of these queues, in order."""
+    which = f"{_WITHIN} AND kind = 'PodMoved' AND source IN {format_placeholders(queues)} ORDER BY seq"
+    statement = f"SELECT object_key, target {_LOG} AND {which}"
+    return recall_rows(cluster_id, part.last, statement, cluster_id, *part, *queues)
 
 
 def kinds_between(cluster_id: int, after: int, last: int) -> set[str]:
@@ -309,6 +330,8 @@ def checkpoint_seq(cluster_id: int, last: int) -> int:
     return int(read_rows(statement, cluster_id, last, codec.CHECKPOINT_FORMAT)[0][0] or 0)
 
 
-def _query_events(which: str, *parameters: int | str) -> list[EventRow]:
-    rows = read_rows(f"SELECT {', '.join(EventRow._fields)} {_LOG} AND {which}", *parameters)
+def _query_events(cluster_id: int, last: int, which: str, *parameters: int | str) -> list[EventRow]:
+    """`which` selects no event after `last`."""
+    statement = f"SELECT {', '.join(EventRow._fields)} {_LOG} AND {which}"
+    rows = recall_rows(cluster_id, last, statement, cluster_id, *parameters)
     return [EventRow._make((*columns, msgspec.json.decode(payload))) for *columns, payload in rows]

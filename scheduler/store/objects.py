@@ -14,6 +14,7 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.models import Event, KubeObject, Node
 from scheduler.store.log import EventRange
 from scheduler.store.queries import format_placeholders, read_rows
+from scheduler.store.recalled import recall_rows
 
 OBJECT_EVENTS = ("ObjectAdded", "ObjectUpdated", "ObjectPatched", "ObjectDeleted", "CycleFinished", "PodNominated")
 """The events that change their object as a client sees it."""
@@ -35,7 +36,8 @@ def list_subjects(cluster_id: int, part: EventRange, kinds: Collection[str], key
     """Return the number and object key of the events of some kinds, in any order."""
     which = f"{_match_ranges([part])} AND kind IN {format_placeholders(kinds)}"
     has_prefix = f"SUBSTR(object_key, 1, {len(key_prefix)}) = %s"
-    return read_rows(f"SELECT seq, object_key {_LOG} AND {which} AND {has_prefix}", cluster_id, *kinds, key_prefix)
+    statement = f"SELECT seq, object_key {_LOG} AND {which} AND {has_prefix}"
+    return recall_rows(cluster_id, part.last, statement, cluster_id, *kinds, key_prefix)
 
 
 def list_event_kinds(cluster_id: int, keys: Collection[str]) -> _Rows:
@@ -56,20 +58,24 @@ def summarize_changes(cluster_id: int, keys: Collection[str], ranges: Sequence[E
     """Return each object's key, its last change and last failed attempt (or 0), and its number of failed attempts."""
     changed = _select_last(f"kind IN {OBJECT_EVENTS} AND NOT {_IS_FAILURE}", ranges)
     failures = f"COUNT(*) FILTER (WHERE {_IS_FAILURE} AND {_match_ranges(ranges)})"
-    return _read_by_object(cluster_id, keys, f"{changed}, {_select_last(_IS_FAILURE, ranges)}, {failures}")
+    return _read_by_object(
+        cluster_id, keys, f"{changed}, {_select_last(_IS_FAILURE, ranges)}, {failures}", ranges=ranges
+    )
 
 
 def summarize_generations(cluster_id: int, keys: Collection[str], ranges: Sequence[EventRange]) -> _Rows:
     """Return each object's key, and its last creation, reconcile and possible change of its spec (or 0)."""
     conditions = "kind = 'ObjectAdded'", "kind = 'Reconciled'", _MAY_CHANGE_SPEC
-    return _read_by_object(cluster_id, keys, ", ".join(_select_last(condition, ranges) for condition in conditions))
+    return _read_by_object(
+        cluster_id, keys, ", ".join(_select_last(condition, ranges) for condition in conditions), ranges=ranges
+    )
 
 
 def list_generation_events(cluster_id: int, keys: Collection[str], ranges: Sequence[EventRange]) -> _Rows:
     """Return the object key, kind, number and payload of the events that may make or observe a generation."""
     which = f"(kind IN ('ObjectAdded', 'Reconciled') OR {_MAY_CHANGE_SPEC} OR {_MAY_PATCH_ANNOTATIONS})"
     clauses = f"AND {which} AND {_match_ranges(ranges)} ORDER BY object_key, seq"
-    rows = _read_by_object(cluster_id, keys, "kind, seq, payload", clauses)
+    rows = _read_by_object(cluster_id, keys, "kind, seq, payload", clauses, ranges)
     return [(*columns, msgspec.json.decode(payload)) for *columns, payload in rows]
 
 
@@ -91,11 +97,18 @@ def load_object_rows(
 
 
 def _read_by_object(
-    cluster_id: int, keys: Collection[str], columns: str, clauses: str = "GROUP BY object_key"
+    cluster_id: int,
+    keys: Collection[str],
+    columns: str,
+    clauses: str = "GROUP BY object_key",
+    ranges: Sequence[EventRange] = (),
 ) -> _Rows:
+    """With `ranges`, no event after them may count, so that the result can be kept."""
     if not keys:
         return []
     statement = f"SELECT object_key, {columns} {_LOG} AND object_key IN {format_placeholders(keys)} {clauses}"
+    if ranges:
+        return recall_rows(cluster_id, max(part.last for part in ranges), statement, cluster_id, *keys)
     return read_rows(statement, cluster_id, *keys)
 
 

@@ -1,6 +1,8 @@
 """Runs the plain SQL of this package, and builds model instances from its rows."""
 
-from collections.abc import Sequence, Sized
+from collections.abc import Iterator, Sequence, Sized
+from contextlib import contextmanager
+from contextvars import ContextVar
 from datetime import datetime
 from typing import Any, Generic, TypeVar
 
@@ -11,6 +13,7 @@ from scheduler.models.fields import OrderedJSONField
 
 _MAX_BIGINT = models.BigIntegerField.MAX_BIGINT
 _Model = TypeVar("_Model", bound=models.Model)
+_kept: ContextVar[dict[object, list[tuple[Any, ...]]] | None] = ContextVar("rows", default=None)
 
 
 def read_rows(statement: str, *parameters: int | str) -> list[tuple[Any, ...]]:
@@ -19,6 +22,26 @@ def read_rows(statement: str, *parameters: int | str) -> list[tuple[Any, ...]]:
     with connections[DEFAULT_DB_ALIAS].cursor() as cursor:
         cursor.execute(statement, bounded)
         return list(cursor.fetchall())
+
+
+@contextmanager
+def keep_rows() -> Iterator[None]:
+    """Within the block, which must not change those rows, `read_rows_once` runs each query once."""
+    token = _kept.set({})
+    try:
+        yield
+    finally:
+        _kept.reset(token)
+
+
+def read_rows_once(statement: str, *parameters: int | str) -> list[tuple[Any, ...]]:
+    """Outside `keep_rows`, this is `read_rows`. Do not modify the result."""
+    kept = _kept.get()
+    if kept is None:
+        return read_rows(statement, *parameters)
+    if (statement, parameters) not in kept:
+        kept[statement, parameters] = read_rows(statement, *parameters)
+    return kept[statement, parameters]
 
 
 def format_placeholders(values: Sized) -> str:

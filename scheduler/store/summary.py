@@ -77,6 +77,12 @@ def get_summary(cluster_id: int, seq: int = 0) -> LogSummary:
     return load_summary(cluster_id)
 
 
+def find_committed_summary(cluster_id: int, seq: int) -> LogSummary | None:
+    """Return the kept summary if it reaches event `seq`, and no rollback can take its events back."""
+    summary, write = (_kept.get() or {}).get(cluster_id, (None, None))
+    return summary if summary and seq <= summary.head and (write is None or write.is_committed) else None
+
+
 def load_summary(cluster_id: int) -> LogSummary:
     """Return the summary of the log as it is now."""
     with connection.cursor() as cursor:

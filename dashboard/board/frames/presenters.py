@@ -38,6 +38,7 @@ from scheduler.selectors.steps import Steps, describe_steps
 from scheduler.services import forecasts
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.store.cache import LRUCache
+from scheduler.store.queries import keep_rows
 from scheduler.store.visibility import limit_values
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import Table
@@ -73,18 +74,22 @@ class FramePresenter:
         """Pass the `stamp` if it was read together with the cluster's row."""
         with limit_values(lambda: self.rights.views_values):
             if self.occasion is Occasion.LATE:
-                self._play_forecast()
-            frame: Frame = {
-                "key": f"{self.cluster.name} {self.seq} {self.phase}".strip(),
-                "stamp": stamp or build_stamp(read_revision(self.cluster), self.rights),
-                "cluster_id": self.cluster.pk,
-                "past": self._past is not None,
-                "upto": self.view.upto,
-            }
-            if self.view.page == "admin":
-                self._add_admin_line(frame)
-            else:
-                self._add_page(frame)
+                self._play_forecast()  # it ends if it finds a later edit, so it must not keep rows
+            with keep_rows():
+                return self._build(stamp)
+
+    def _build(self, stamp: str) -> Frame:
+        frame: Frame = {
+            "key": f"{self.cluster.name} {self.seq} {self.phase}".strip(),
+            "stamp": stamp or build_stamp(read_revision(self.cluster), self.rights),
+            "cluster_id": self.cluster.pk,
+            "past": self._past is not None,
+            "upto": self.view.upto,
+        }
+        if self.view.page == "admin":
+            self._add_admin_line(frame)
+        else:
+            self._add_page(frame)
         if self._lacks_parts:
             frame["stamp"] = ""
         return frame
@@ -144,8 +149,9 @@ class FramePresenter:
         return self.view.page == "board" or self.view.opened is not None
 
     def _play_forecast(self) -> None:
-        if self.bar is None or not self.line.awaits_forecast:
-            return
+        with keep_rows():
+            if self.bar is None or not self.line.awaits_forecast:
+                return
         shown = as_of(self.cluster, self.seq) if self._past else self.cluster
         complete_forecast(shown, self.bar, can_write=self.rights.change_cluster)
         del self.line

@@ -1,5 +1,6 @@
 """A frame, and the three things that decide it: the cluster's stamp, the page's view and the user's rights."""
 
+from collections.abc import Collection
 from hashlib import blake2b
 from typing import Any, Literal, NamedTuple, Required, Self, TypedDict
 
@@ -9,9 +10,9 @@ from dashboard.board.run_list.schemas import RunListView
 from dashboard.board.stage.schemas import Stage
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.queue.schemas import Lane
-from scheduler import store
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_view_sensitive, may_write
+from scheduler.store.log import count_forecasts_by_cluster
 
 PageName = Literal["board", "queue", "lanes", "quiet", "admin"]
 """Other pages that have the timeline are `lanes`, and the rest are `quiet`."""
@@ -103,7 +104,12 @@ def describe_head(cluster: Cluster) -> tuple[Any, ...]:
 
 def read_revision(cluster: Cluster) -> str:
     """Return a text that changes whenever something stored changes a frame."""
-    return repr((cluster.pk, describe_head(cluster), store.count_saved_forecasts(cluster.pk)))
+    return read_revisions([cluster])[cluster.pk]
+
+
+def read_revisions(clusters: Collection[Cluster]) -> dict[int, str]:
+    saved = count_forecasts_by_cluster([cluster.pk for cluster in clusters])
+    return {cluster.pk: repr((cluster.pk, describe_head(cluster), saved.get(cluster.pk, 0))) for cluster in clusters}
 
 
 def build_stamp(revision: str, rights: Rights) -> str:

@@ -301,7 +301,7 @@ def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
             assert poller.read_status([*viewers, poller.Viewer(cluster.pk, "unknown", False)]).allowed == viewers
         return len(queries)
 
-    assert count_queries(range(2)) == count_queries(range(2, 10))
+    assert count_queries(range(2)) >= count_queries(range(2, 10)) == count_queries(range(10, 11))
 
 
 async def test_each_unannounced_change_of_the_run_state_is_sent_once(cluster, monkeypatch):

@@ -136,7 +136,7 @@ async def test_a_socket_ends_with_its_login_although_visitors_may_read(cluster, 
 async def test_a_resting_page_hears_of_a_saved_forecast_without_a_notification(cluster, monkeypatch):
     browser = await subscribe()
     first = await take(browser)
-    monkeypatch.setattr("scheduler.store.count_saved_forecasts", lambda cluster_id: 7)
+    monkeypatch.setattr("dashboard.board.frames.schemas.count_forecasts_by_cluster", lambda _: {cluster.pk: 7})
     second = await take(browser)
     assert second["number"] == 2
     assert second["parts"]["stamp"] != first["parts"]["stamp"]
