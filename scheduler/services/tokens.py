@@ -45,7 +45,7 @@ def create_api_token(
         revoke_tokens(own.filter(pk=oldest.pk))
     secret = PREFIX + secrets.token_hex(32)
     expires = timezone.now() + timedelta(days=days) if days else None
-    token = ApiToken.objects.create(user=user, name=name, digest=_hash_secret(secret), expires=expires, cluster=cluster)
+    token = ApiToken.objects.create(user=user, name=name, digest=hash_secret(secret), expires=expires, cluster=cluster)
     return token, secret
 
 
@@ -61,11 +61,11 @@ def authenticate_cluster_token(secret: str, cluster_name: str) -> ApiToken | Non
 
 def find_token_cluster(secret: str) -> str | None:
     """Return the name of the cluster that a token was made for. This does not check that the token is active."""
-    return ApiToken.objects.filter(digest=_hash_secret(secret)).values_list("cluster__name", flat=True).first()
+    return ApiToken.objects.filter(digest=hash_secret(secret)).values_list("cluster__name", flat=True).first()
 
 
 def _use_token(secret: str, cluster_name: str | None) -> ApiToken | None:
-    token = find_token(_hash_secret(secret), cluster_name)
+    token = find_token(hash_secret(secret), cluster_name)
     if token is None or token.state != "active" or not token.user.is_active:
         return None
     now = timezone.now()
@@ -85,6 +85,6 @@ def _get_active_tokens() -> QuerySet[ApiToken]:
     return ApiToken.objects.filter(Q(expires=None) | Q(expires__gt=timezone.now()), revoked=None)
 
 
-def _hash_secret(secret: str) -> str:
+def hash_secret(secret: str) -> str:
     """Return the SHA-256 digest of a token's secret. A fast hash is enough for 256 random bits."""
     return hashlib.sha256(secret.encode(errors="replace")).hexdigest()

@@ -1,6 +1,7 @@
 """The reads of access control that each request, frame and turn of a watch repeats. Nothing is cached here."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
+from typing import Any
 
 from django.contrib.auth.models import User
 
@@ -9,10 +10,8 @@ from scheduler.models.access import ApiToken, Ownership
 from scheduler.store.queries import Columns, format_placeholders, read_rows
 
 _TOKEN, _USER = Columns(ApiToken), Columns(User)
-_TOKEN_BY_DIGEST = f"""
-    SELECT {_TOKEN.sql}, {_USER.sql} FROM {_TOKEN.table} JOIN {_USER.table} ON {_USER.table}.id = user_id
-    WHERE digest = %s
-"""
+_TOKENS = f"{_TOKEN.table} JOIN {_USER.table} ON {_USER.table}.id = user_id"
+_TOKEN_BY_DIGEST = f"SELECT {_TOKEN.sql}, {_USER.sql} FROM {_TOKENS} WHERE digest = %s"
 
 
 def find_token(digest: str, cluster_name: str | None) -> ApiToken | None:
@@ -22,11 +21,22 @@ def find_token(digest: str, cluster_name: str | None) -> ApiToken | None:
     else:
         named = f"SELECT id FROM {Cluster._meta.db_table} AS named WHERE named.name = %s"
         rows = read_rows(f"{_TOKEN_BY_DIGEST} AND cluster_id = ({named})", digest, cluster_name)
-    if not rows:
-        return None
+    return _build_token(rows[0]) if rows else None
+
+
+def load_cluster_tokens(digests: Collection[str]) -> list[tuple[ApiToken, int]]:
+    """Return these tokens with their users, each with the latest event of its cluster."""
+    statement = f"""
+        SELECT {_TOKEN.sql}, {_USER.sql}, named.seq FROM {_TOKENS}
+        JOIN {Cluster._meta.db_table} AS named ON named.id = cluster_id WHERE digest IN {format_placeholders(digests)}
+    """
+    return [(_build_token(row[:-1]), row[-1]) for row in read_rows(statement, *digests)]
+
+
+def _build_token(row: Sequence[Any]) -> ApiToken:
     width = len(_TOKEN.names)
-    token = _TOKEN.build_instance(rows[0][:width])
-    token.user = _USER.build_instance(rows[0][width:])
+    token = _TOKEN.build_instance(row[:width])
+    token.user = _USER.build_instance(row[width:])
     return token
 
 

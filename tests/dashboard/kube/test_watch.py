@@ -1,9 +1,12 @@
 """A watch sends each change of the log, with a version of its own, and can resume from any of them."""
 
 from functools import partial
+from unittest.mock import AsyncMock
 
 import pytest
 from asgiref.sync import async_to_sync
+from django.contrib.auth.models import User
+from django.utils import timezone
 
 from config.open_files import reserve_sockets
 from config.shutdown import announce_shutdown
@@ -14,6 +17,7 @@ from scheduler.models import Cluster
 from scheduler.models.access import ApiToken
 from scheduler.services.clusters import cluster_reset
 from scheduler.services.reruns import edit_at
+from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.steps import take_step
 from scheduler.services.tokens import revoke_tokens
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, TABLE, KubeClient, build_deployment, build_pod
@@ -361,24 +365,27 @@ def test_a_web_process_may_open_a_socket_for_each_watch(monkeypatch, limits, rai
     assert calls == raised
 
 
-def test_idle_watches_of_one_token_share_a_poll_that_found_nothing(kube, monkeypatch):
-    monkeypatch.setattr(watching, "_open_watches", set())
+@pytest.mark.parametrize(
+    ("change", "event"),
+    [
+        (lambda kube: kube.create(PODS, build_pod("a")), "ADDED"),
+        (lambda _: revoke_tokens(ApiToken.objects.all()), "ERROR"),
+        (lambda _: ApiToken.objects.update(expires=timezone.now()), "ERROR"),
+        (lambda _: ApiToken.objects.all().delete(), "ERROR"),
+        (lambda _: User.objects.update(is_active=False), "ERROR"),
+        (lambda kube: restrict_cluster(kube.cluster.name, ["admin"]), "ERROR"),
+    ],
+    ids=["write", "revoked", "expired", "deleted", "deactivated", "restricted"],
+)
+def test_an_idle_watch_takes_a_turn_only_if_the_shared_poll_finds_a_change(cluster, monkeypatch, change, event):
+    kube, turns, authenticate = KubeClient(create_user("olga", "operator"), cluster), [], watching.authenticate
+    monkeypatch.setattr(watching, "authenticate", lambda *arguments: turns.append(1) or authenticate(*arguments))
+    monkeypatch.setattr(watching._Watch, "_await_news", AsyncMock(return_value=False))
+    counts = []
 
-    def count_skippers():
-        with monkeypatch.context() as patient:
-            patient.setattr(watching, "_POLL_SECONDS", 600)
-            return sum(state._can_skip_poll() for state in watching._open_watches)
+    def count_turns():
+        counts.append(len(turns))
 
-    def follow():
-        first, second = Watch(kube, PODS), Watch(kube, PODS)
-        first.read()
-        second.read()
-        before = count_skippers()
-        kube.create(PODS, build_pod("a"))
-        first.read()
-        after = count_skippers()
-        first.close()
-        second.close()
-        return before, after
-
-    assert run_watching(follow) == (2, 1)
+    *quiet, last = watch(kube, PODS, "", *[count_turns] * 4, lambda: change(kube))
+    assert (any(quiet), counts[1:]) == (False, counts[1:2] * 3)
+    assert [one["type"] for one in last][:1] == [event]
