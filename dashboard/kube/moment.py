@@ -2,9 +2,10 @@
 
 from collections.abc import Collection
 from contextlib import ExitStack
-from functools import cached_property, partial
+from functools import partial
 
 from django.db.models import Q, QuerySet
+from django.utils.functional import cached_property
 
 from scheduler import store
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas

@@ -2,8 +2,9 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cached_property
 from typing import Any, NamedTuple
+
+from django.utils.functional import cached_property
 
 from dashboard.board.frames.schemas import View
 from dashboard.board.picture.moments import choose_layout_seq
