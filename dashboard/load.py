@@ -248,7 +248,8 @@ class ShareProcess:
 class GivingWay:
     """A progress callback that leaves the interpreter to other requests. A busy process still gives it a share.
 
-    Short work never waits. Create it on the thread that does the work.
+    A pause lasts at most twice as long as the work so far, and short work never waits.
+    Create it on the thread that does the work.
     """
 
     def __init__(self) -> None:
@@ -256,13 +257,14 @@ class GivingWay:
         self._head_start_end = thread_time() + _HEAD_START_SECONDS
 
     def __call__(self, stage: str, done: int, total: int) -> None:
-        if thread_time() < self._head_start_end:
+        pause = min(2 * (thread_time() - self._head_start_end), MAX_PAUSE_SECONDS)
+        if pause < _POLL_SECONDS:
             return
         began = monotonic()
         while ShareProcess.other_requests and monotonic() >= self._working_until:
             sleep(_POLL_SECONDS)
-            if monotonic() - began > MAX_PAUSE_SECONDS:
-                self._working_until = monotonic() + MAX_PAUSE_SECONDS / 2
+            if monotonic() - began > pause:
+                self._working_until = monotonic() + pause / 2
 
 
 async def _send_busy(scope: Message, send: Send) -> None:

@@ -185,7 +185,8 @@ async def test_each_cluster_has_its_own_turns_for_status_lines_and_forecasts(set
     assert [status for status, *_ in await asyncio.gather(*admitted)] == [200] * 6
 
 
-def test_a_forecast_pauses_for_other_requests_but_not_for_ever(monkeypatch):
+@pytest.mark.parametrize(("cpu_seconds", "pause"), [(0.2, 0.2), (5, load.MAX_PAUSE_SECONDS)])
+def test_a_forecast_pauses_for_other_requests_in_proportion_to_its_work(monkeypatch, cpu_seconds, pause):
     monkeypatch.setattr(load, "thread_time", lambda: 0)
     pauses, give_way = [], load.GivingWay()
     monkeypatch.setattr(load, "sleep", pauses.append)
@@ -193,14 +194,14 @@ def test_a_forecast_pauses_for_other_requests_but_not_for_ever(monkeypatch):
     monkeypatch.setattr(load.ShareProcess, "other_requests", 1)
     give_way("", 0, 0)
     assert not pauses, "a short forecast has ended by now"
-    monkeypatch.setattr(load, "thread_time", lambda: 1)
+    monkeypatch.setattr(load, "thread_time", lambda: cpu_seconds)
     monkeypatch.setattr(load.ShareProcess, "other_requests", 0)
     give_way("", 0, 0)
     assert not pauses
     monkeypatch.setattr(load.ShareProcess, "other_requests", 1)
     for _ in range(3):
         give_way("", 0, 0)
-        assert sum(pauses) == pytest.approx(load.MAX_PAUSE_SECONDS, abs=0.1)
+        assert sum(pauses) == pytest.approx(pause, abs=0.02)
 
 
 @pytest.mark.django_db(transaction=True)
