@@ -3,9 +3,6 @@
 from collections.abc import Callable
 from typing import NamedTuple
 
-from django.db.models import Q, TextField
-from django.db.models.functions import Cast
-
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.autoscaling.typeless_pools import find_typeless_pool
 from scheduler.analysis.blockers import describe_absent_nodes
@@ -33,11 +30,12 @@ from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
 from scheduler.engine.state.listing import omits_nodes
-from scheduler.models import Cluster, Event
+from scheduler.models import Cluster
 from scheduler.selectors.end_causes import describe_waiting, join_causes
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.run_losses import Losses, describe_losses
+from scheduler.store.log import list_possible_refusals
 
 
 class RunEnd(NamedTuple):
@@ -202,12 +200,9 @@ def _describe_empty_nodes(state: Simulation, pods: list[Pod]) -> str:
 
 def _list_refused_objects(cluster: Cluster, state: Simulation) -> tuple[ObjectKey, ...]:
     """Return the objects that the import or a scenario could not create in this run, and that still do not exist."""
-    by_import = Q(kind="ObjectDeleted", text__contains='"forbidden"')
-    by_scenario = Q(kind="ScenarioStepPlayed", text__contains='"refused"')
-    rows = Event.objects.filter(cluster=cluster, seq__lte=state.seq).alias(text=Cast("payload", TextField()))
     refusals = {
         seq: (payload["object_kind"], payload["namespace"], payload["name"])
-        for seq, payload in rows.filter(by_import | by_scenario).values_list("seq", "payload")
+        for seq, *_, payload in list_possible_refusals(cluster.pk, state.seq)
         if payload.get("cause") == "forbidden" or (payload.get("refused") and payload["action"] == "add")
     }
     ranges = find_run(cluster, state.seq).ranges if refusals else ()

@@ -230,6 +230,12 @@ def list_departures_from_queues(cluster_id: int, part: EventRange, queues: Seque
     return recall_rows(cluster_id, part.last, statement, cluster_id, *part, *queues)
 
 
+def list_possible_refusals(cluster_id: int, last: int) -> list[EventRow]:
+    """Return the events up to `last` that may say that the import or a scenario could not create an object."""
+    which = "seq <= %s AND ((kind = 'ObjectDeleted' AND payload LIKE %s) OR (kind = %s AND payload LIKE %s))"
+    return _query_events(cluster_id, last, which, last, '%"forbidden"%', "ScenarioStepPlayed", '%"refused"%')
+
+
 def kinds_between(cluster_id: int, after: int, last: int) -> set[str]:
     """Return the kinds of the events with after < seq ≤ last. This reads every row, so use it for short ranges."""
     return {kind for (kind,) in read_rows(f"SELECT kind {_LOG} AND {_WITHIN} ORDER BY seq", cluster_id, after, last)}
