@@ -30,6 +30,7 @@ class Feed:
         self.seq = self.newest = seq
         self.progress: dict[str, Any] | None = None
         self.touched = False
+        self.requested_at = float("-inf")  # when the run state was last set, as by a pause
         self._progress_due = self._news_due = 0.0
         self._clock = clock
         self._tokens, self._filled = float(BURST), clock()
@@ -39,7 +40,7 @@ class Feed:
 
     def news(self, seq: int) -> None:
         if seq <= self.newest:  # only the run state has changed
-            self._news_due = 0.0
+            self._news_due, self.requested_at = 0.0, self._clock()
         self.newest = max(self.newest, seq)
         self.repeat_news()
 

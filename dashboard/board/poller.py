@@ -17,14 +17,25 @@ from scheduler.models import Cluster
 from scheduler.services.write_failures import correct_run_state
 from scheduler.store import keep_summaries
 
-_THREADS = ThreadPoolExecutor(4, "board")  # so that one cluster's slow update holds up no other board
+_THREAD_COUNT = 4  # so that one cluster's slow update holds up no other board
+_THREADS = ThreadPoolExecutor(_THREAD_COUNT, "board")
 _Result = TypeVar("_Result")
+_reads: set[object] = set()  # that run or wait
 
 
 async def read_on_thread(read: Callable[..., _Result], *arguments: Any) -> _Result:
     """Call a function that reads the database, as a request would."""
-    with keep_summaries():
-        return await read_database(_THREADS, read, *arguments)
+    _reads.add(own := object())
+    try:
+        with keep_summaries():
+            return await read_database(_THREADS, read, *arguments)
+    finally:
+        _reads.remove(own)
+
+
+def are_threads_busy() -> bool:
+    """Return whether another read would have to wait."""
+    return len(_reads) >= _THREAD_COUNT
 
 
 @dataclass

@@ -222,11 +222,11 @@ def _write_once(
     defer_until_commit(partial(_record_saved_events, get_saved_writes(), name, events[0].seq, events[-1].seq))
     if find_pending_write() is not None:
         store.restore(identity, simulation)  # for the transaction's next write
-        defer_until_commit(partial(_after_transaction, cluster_id, events[-1].seq, tell))
+        defer_until_commit(partial(_after_transaction, cluster_id, events[-1].seq, tell, is_edit))
     else:
         _after_commit(identity, simulation)
         if tell:
-            publish(cluster_id, events[-1].seq, events)
+            publish(cluster_id, events[-1].seq, events, is_edit=is_edit)
     return Committed(events[0].seq, events[-1].seq, events)
 
 
@@ -287,7 +287,7 @@ def _prepare_rows(cluster_id: int, simulation: Simulation, events: Sequence[Happ
     return prepare_undo_rows(cluster_id, simulation, events[0].seq - 1, changes.reset_to, events[reset + 1 :])
 
 
-def _after_transaction(cluster_id: int, seq: int, tell: bool) -> None:
+def _after_transaction(cluster_id: int, seq: int, tell: bool, is_edit: bool) -> None:
     """Do `_after_commit` for a write in the caller's transaction. A later write saves the checkpoint instead."""
     try:
         if Cluster.objects.filter(pk=cluster_id, seq=seq).exists():
@@ -295,7 +295,7 @@ def _after_transaction(cluster_id: int, seq: int, tell: bool) -> None:
     except Exception:
         logger.exception("Cluster %s: no checkpoint at %s.", cluster_id, seq)
     if tell:
-        publish(cluster_id, seq)
+        publish(cluster_id, seq, is_edit=is_edit)
 
 
 def _after_commit(identity: store.Identity, simulation: Simulation) -> None:

@@ -42,12 +42,15 @@ def group_of(cluster_id: int) -> str:
     return f"cluster-{cluster_id}"
 
 
-def publish(cluster_id: int, seq: int, events: Sequence[Event] | None = None) -> None:
+def publish(cluster_id: int, seq: int, events: Sequence[Event] | None = None, *, is_edit: bool = False) -> None:
     """Notify the cluster's websocket clients that its log has reached event `seq`, and wake the runner.
 
     With the `events` that end there, the message has a `_Summary`, so that watches of other kinds need not look.
+    A busy server does not drop the frame of an edit.
     """
     message: dict[str, Any] = {"type": "news", "cluster": cluster_id, "seq": seq}
+    if is_edit:
+        message["is_edit"] = True
     if events is not None and (summary := _summarize(seq, events)):
         message["summary"] = summary
     if (held := _held.get()) is None:

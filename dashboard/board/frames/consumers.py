@@ -15,12 +15,13 @@ from dashboard.board.frames.forms import parse_view
 from dashboard.board.frames.presenters import Occasion
 from dashboard.board.frames.schemas import View
 from dashboard.board.frames.sharing import get_shared_frames
-from dashboard.board.poller import Status
+from dashboard.board.poller import Status, are_threads_busy
 from scheduler.models import Cluster
 
 _MESSAGE_LIMIT = 8_000  # letters, as for the query of a request
 _REST_FACTOR = 2  # a cluster that changes by itself leaves other work two thirds of the time
 _LONGEST_REST_SECONDS = 2.0  # the first frame of a large cluster is far slower than the next
+_MAX_DROPPING_SECONDS = 10.0  # an endless run would otherwise stand still on a busy server
 _PAST_REST_SECONDS = 1.0  # new events change only the timeline and the edits of a past frame
 
 
@@ -49,7 +50,8 @@ class FrameConsumer(ClusterConsumer):
         super().__init__()
         self._view: View | None = None
         self._view_id = self._number = self._acknowledged_number = 0
-        self._subscribed_at = float("-inf")
+        self._subscribed_at = self._edited_at = float("-inf")
+        self._read_at = float("-inf")  # of the status from which the shown frame was built
         self._shown: Mapping[str, Any] = {}
         self._checked_stamp = ""  # of the last turn, whether or not that had a frame
 
@@ -74,6 +76,11 @@ class FrameConsumer(ClusterConsumer):
         self._subscribed_at = self.changed_at = monotonic()  # the page's frame may be newer than the last poll
         if self.feed:
             self.feed.news(0)
+
+    async def news(self, message: dict[str, Any]) -> None:
+        if message.get("is_edit"):
+            self._edited_at = monotonic()
+        await super().news(message)
 
     async def progress(self, message: dict[str, Any]) -> None:
         if self._view and self._view.page == "board" and not self._view.at:
@@ -120,6 +127,11 @@ class FrameConsumer(ClusterConsumer):
         self._checked_stamp = status.stamps[self.viewer]
         if not progress and self._checked_stamp == self._shown["stamp"]:
             return False
+        if are_threads_busy() and (progress or self._is_amid_run(feed, cluster)):
+            if not progress:
+                feed.repeat_news()
+                feed.rest(_LONGEST_REST_SECONDS)
+            return False
         occasion = Occasion.SCORING if progress else Occasion.USUAL
         frame, seconds = await self._shared.build(cluster, status.revision, view, rights, occasion)
         if frame is None and view.at and view is self._view:
@@ -131,9 +143,17 @@ class FrameConsumer(ClusterConsumer):
             return False
         changes = diff_frames(self._shown, frame)
         self._view, self._shown = view._replace(after=frame["cluster"]["seq"]), frame
-        feed.rest(_choose_rest(cluster, view, seconds))
+        self._read_at = status.read_at
+        if feed.requested_at < status.read_at:  # or else the run may have ended while the frame was built
+            feed.rest(_choose_rest(cluster, view, seconds))
         await self._send_numbered({"type": "frame", **changes, "progress": progress})
         return True
+
+    def _is_amid_run(self, feed: Feed, cluster: Cluster) -> bool:
+        """Return whether a busy server may drop this frame: the page lacks nothing but further steps of its run."""
+        is_running = cluster.wanted == self._shown.get("cluster", {}).get("wanted") == Cluster.Wanted.RUNNING
+        is_informed = max(feed.requested_at, self._edited_at) < self._read_at
+        return is_running and is_informed and monotonic() - self._read_at < _MAX_DROPPING_SECONDS
 
     async def _send_numbered(self, message: dict[str, Any]) -> None:
         self._number += 1

@@ -3,6 +3,8 @@
 import asyncio
 import json
 from contextlib import nullcontext
+from threading import Event
+from time import monotonic
 from unittest.mock import AsyncMock
 
 import pytest
@@ -17,6 +19,7 @@ from django.test import Client
 from config.asgi import application
 from dashboard.board import consumers, poller
 from dashboard.board.feed import Feed
+from dashboard.board.frames import presenters
 from dashboard.board.frames.consumers import FrameConsumer
 from dashboard.board.frames.presenters import FramePresenter, Occasion
 from dashboard.board.frames.schemas import Rights, View
@@ -231,6 +234,56 @@ async def test_an_unscored_frame_is_skipped_if_its_cycle_ends_while_it_is_built(
     await consumer.send_turn(feed, status)
     consumer.send.assert_not_called()
     assert feed.take_news()
+
+
+async def test_a_busy_server_drops_only_the_frames_in_the_middle_of_a_run(cluster, monkeypatch):
+    monkeypatch.setattr("dashboard.board.frames.consumers.are_threads_busy", lambda: True)
+    consumer, viewer, feed = FrameConsumer(), poller.Viewer(cluster.pk, "", True), Feed(0)
+    consumer.viewer, consumer.cluster_id, consumer.send = viewer, cluster.pk, AsyncMock()
+    await consumer.receive(json.dumps({"type": "view", "id": 1, "query": ""}))
+
+    consumer.feed = feed
+
+    async def is_step_sent(wanted, **news):
+        await Cluster.objects.aupdate(wanted=wanted)
+        await consumer.news({"seq": await sync_to_async(services.take_step)(cluster.pk, by_phase=True), **news})
+        status = await poller.read_on_thread(poller.read_status, [viewer], cluster.pk)
+        status.read_at = monotonic()
+        consumer.send.reset_mock()
+        await consumer.send_turn(feed, status)
+        return consumer.send.called
+
+    assert await is_step_sent("running"), "its start"
+    assert not await is_step_sent("running")
+    assert feed.touched, "the frame is still owed"
+    assert await is_step_sent("running", is_edit=True), "a write"
+    assert not await is_step_sent("running")
+    assert await is_step_sent("paused"), "its end"
+    assert await is_step_sent("running")
+    monkeypatch.setattr("dashboard.board.frames.consumers._MAX_DROPPING_SECONDS", 0)
+    assert await is_step_sent("running"), "a long run"
+
+
+async def test_a_slow_frame_holds_up_no_other_clusters_frame(cluster, monkeypatch):
+    """Python 3.11's `functools.cached_property` has one lock for all instances."""
+    other, has_begun, may_end = await sync_to_async(a_cluster)(2, 0, 0, "other"), Event(), Event()
+    read_edits = presenters.read_edits
+
+    def read_slowly(row, seq):
+        if row.pk == cluster.pk:
+            has_begun.set()
+            assert may_end.wait(10)
+        return read_edits(row, seq)
+
+    def present(row):
+        return FramePresenter(row, View("board"), Rights()).present()
+
+    monkeypatch.setattr(presenters, "read_edits", read_slowly)
+    slow = asyncio.create_task(poller.read_on_thread(present, cluster))
+    await asyncio.to_thread(has_begun.wait, 10)
+    await poller.read_on_thread(present, other)
+    may_end.set()
+    await slow
 
 
 async def test_late_scores_do_not_replace_the_frame_of_their_finished_phase(cluster):

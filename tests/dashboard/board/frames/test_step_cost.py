@@ -5,7 +5,7 @@ import pytest
 from dashboard.board.frames.presenters import FramePresenter
 from dashboard.board.frames.schemas import View, build_stamp
 from dashboard.board.poller import Viewer, read_status
-from scheduler import store
+from scheduler import services, store
 from scheduler.models import Cluster
 from scheduler.services import notifications
 from scheduler.services.restrictions import restrict_cluster
@@ -43,6 +43,36 @@ def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, m
     assert states == ["running", "running"]
 
 
+def test_only_a_users_write_is_announced_as_an_edit(ann, cluster, monkeypatch):
+    messages = []
+    monkeypatch.setattr(notifications, "send", lambda _, message: messages.append(message))
+    monkeypatch.setattr("scheduler.services.commit.find_pending_write", lambda: None)  # as outside a test
+    deploy(ann, cluster)
+    services.take_step(cluster.pk)
+    assert [message.get("is_edit") for message in messages] == [True, None]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_queries_of_a_kubectl_write_and_its_frames_are_bounded(ann, cluster, django_assert_max_num_queries):
+    """They are those of the write, the poll, the pushed frame, and the frame with the forecast."""
+    kube, client = KubeClient(ann, cluster, "paused"), log_in(ann)
+    viewer = Viewer(cluster.pk, client.session.session_key, False)
+
+    def write_and_draw(name):
+        kube.create(DEPLOYMENTS, build_deployment(name, 1))
+        with store.keep_summaries():
+            status = read_status([viewer], cluster.pk)
+            presenter = FramePresenter(status.clusters[cluster.pk], View("board", "/c/lab/"), status.rights[viewer])
+            assert presenter.present(status.stamps[viewer])["awaits_simulation"]
+        assert not client.get("/c/lab/late-frame.json").json()["frame"]["awaits_simulation"]
+
+    write_and_draw("first")
+    for name in ("second", "third"):
+        with django_assert_max_num_queries(65):
+            write_and_draw(name)
+
+
 @pytest.mark.slow
 def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_queries):
     """They are those of the command, and of the poll and the frame that the websocket then sends."""
@@ -61,7 +91,7 @@ def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_q
         return seq
 
     seq = step_from(seq)
-    for limit in [60] * 5 + [77]:  # the last step ends the run, and reads its result and its most telling cycle
+    for limit in [50] * 5 + [60]:  # the last step ends the run, and reads its result and its most telling cycle
         with django_assert_max_num_queries(limit):
             seq = step_from(seq)
     assert cluster.events.filter(kind="CycleFinished").exists()
