@@ -84,6 +84,8 @@ class Caveat(Struct, frozen=True, omit_defaults=True):
 
     `text` is whole sentences or, for what was not checked, a noun phrase. A blocker's is about its subject, and `node`
     is where a blocking pod runs. If it names an `option`, `text` has the flag, and `parts` has a `Mention` instead.
+    A blocker's `clause` is what a heading says, by default its first part, and is not exported. It has a full stop only
+    if it is the first sentence of `text`.
     """
 
     code: str
@@ -93,10 +95,12 @@ class Caveat(Struct, frozen=True, omit_defaults=True):
     node: str = ""
     option: str = ""
     parts: Parts = ()
+    clause: str = ""
 
     @classmethod
-    def blocker(cls, code: str, subject: ObjectKey, *parts: TextPart, node: str = "") -> Self:
-        return cls(code, Level.BLOCKER, "", ObjectName(*subject), node)._fill(parts)
+    def blocker(cls, code: str, subject: ObjectKey, *parts: TextPart, node: str = "", clause: str = "") -> Self:
+        clause = clause or format_parts(parts[:1])
+        return cls(code, Level.BLOCKER, "", ObjectName(*subject), node, clause=clause)._fill(parts)
 
     @classmethod
     def unknown(cls, code: str, *parts: TextPart, subject: ObjectKey | None = None) -> Self:

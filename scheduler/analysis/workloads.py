@@ -535,17 +535,23 @@ def is_controllable(family: Family) -> bool:
 
 @dataclass(frozen=True)
 class Obstacle:
-    """Why a controller creates no pods. `detail` is `message` without the name of the rejected object."""
+    """Why a controller creates no pods. `detail` is `message` without the name of the rejected object.
+
+    `clause` is the part before the colon, if it quotes a cause.
+    """
 
     code: RejectionCode | Literal["suspended", "paused", "ordered", "too-large", "stranded", "invalid"]
     message: str
     detail: str = ""
+    clause: str = ""
 
     @classmethod
     def from_error(cls, error: Invalid) -> Self:
         if isinstance(error, Denied):
-            return cls(error.code, str(error), error.describe_for_owner())
-        return cls(get_rejection_code(error), str(error), error.detail if isinstance(error, Rejected) else "")
+            return cls(error.code, str(error), error.describe_for_owner(), error.clause)
+        detail = error.detail if isinstance(error, Rejected) else ""
+        clause, colon, _ = (detail or str(error)).partition(": ")  # the API server's words
+        return cls(get_rejection_code(error), str(error), detail, colon and clause)
 
     @property
     def cause(self) -> str:
@@ -562,7 +568,7 @@ def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle 
     if summary.unreplaced and (cause := explain_unreplaced(state, summary.unreplaced[0])):
         return Obstacle("stranded", cause.removesuffix("."))
     if error := find_webhook_error(summary):
-        return Obstacle("invalid", f"OpenKruise would reject it: {error}")
+        return Obstacle("invalid", f"OpenKruise would reject it: {error}", clause="OpenKruise would reject it")
     workloads = {key: one for key, one in summary.members.items() if isinstance(one, Workload) and not one.is_finished}
     makers = {key: one for key, one in workloads.items() if get_kind(key[0]).owns_pods and one.spec.replicas != 0}
     for key, workload in (makers or workloads).items():

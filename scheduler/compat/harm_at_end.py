@@ -10,7 +10,7 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.models import Cluster
 from scheduler.reports.harmed_workloads import WorkloadGroup, group_workloads
 from scheduler.store.cache import LRUCache
-from scheduler.what_if.assessment import explain_shortfall, explain_stateful_loss
+from scheduler.what_if.assessment import explain_stateful_loss, find_shortfall
 from scheduler.what_if.result import WorkloadResult
 
 _groups: LRUCache[tuple[int, datetime, int, int], list[WorkloadGroup]] = LRUCache(
@@ -36,7 +36,7 @@ def _compare_states(cluster_id: int, old_seq: int, new_seq: int) -> list[Workloa
         row.is_harmed = WorkloadChange(before, after).is_harmed
         if row.is_harmed:
             row.status = "degraded"
-            explain_shortfall(state, key, after, lost=lost).copy_to(row)
+            find_shortfall(state, key, after, lost=lost).copy_to(row)
             explain_stateful_loss(row, after, lost)
         rows.append(row)
     return rows

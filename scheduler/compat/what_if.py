@@ -1,18 +1,24 @@
 """Deprecated what-if names, kept so that imports from earlier releases still work."""
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Collection, Iterable
+from typing import Any, NamedTuple
 
 import msgspec
 
+from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import get_kind
+from scheduler.engine.objects import ObjectKey, Pod, get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.node_conditions import ZoneHealth
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.versions import DEFAULT_BEHAVIOR
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.assessment import Assessment
+from scheduler.what_if.assessment import Assessment, find_shortfall
+from scheduler.what_if.autoscalers import NoNode
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.downtime import NodeFailure, record_downtime
+from scheduler.what_if.node_loss import find_stranding
 from scheduler.what_if.question import USAGES, Question, Release
 from scheduler.what_if.releases.installation import Installation
 from scheduler.what_if.result import Result, SuggestedFix, WorkloadResult
@@ -51,3 +57,30 @@ def refuse_expressions(manifests: Iterable[Manifest], path: str) -> None:
 
 def apply_release(assessment: Assessment, release: Release) -> None:
     Installation(assessment, Question("apply", release)).start()
+
+
+class Shortfall(NamedTuple):
+    """Why a workload lacks pods, as the fields of a `WorkloadResult`."""
+
+    cause: str
+    reason: str
+    explanation: str
+
+    def copy_to(self, row: WorkloadResult) -> None:
+        row.cause, row.reason, row.explanation = self
+
+
+def explain_shortfall(
+    state: Simulation,
+    key: ObjectKey,
+    replicas: WorkloadSummary,
+    no_node: NoNode | None = None,
+    lost: Collection[str] = (),
+) -> Shortfall:
+    failure = find_shortfall(state, key, replicas, no_node, lost)
+    return Shortfall(failure.cause, failure.reason, failure.explanation)
+
+
+def explain_stranded_pod(state: SimulationState, zones: ZoneHealth, pod: Pod) -> str:
+    failure = find_stranding(state, zones, pod)
+    return failure if isinstance(failure, str) else failure.cause

@@ -25,7 +25,7 @@ from scheduler.services.latest_change import MAX_CHANGE_EVENTS
 from scheduler.services.purposes import read_purpose
 from scheduler.services.remaining_steps import has_run_ended
 from scheduler.store.cache import LRUCache
-from scheduler.what_if.assessment import explain_shortfall
+from scheduler.what_if.assessment import find_shortfall
 from scheduler.what_if.edit_assessment import list_written_keys
 from scheduler.what_if.forecast.differences import Differences, Fate
 from scheduler.what_if.forecast.headlines import group_rows
@@ -124,7 +124,7 @@ def _build_table(
 
 
 def _explain_missing(state: Simulation, end: WorkloadSummary) -> str:
-    return explain_shortage(state, end) or (explain_shortfall(state, end.key, end).explanation if end.members else "")
+    return explain_shortage(state, end) or (find_shortfall(state, end.key, end).explanation if end.members else "")
 
 
 def _explain_harm(state: Simulation, rows: list[Row]) -> str:

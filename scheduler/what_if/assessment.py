@@ -5,9 +5,7 @@ from collections.abc import Collection, Iterable, Iterator
 from copy import copy
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import NamedTuple
 
-from msgspec import UNSET
 from msgspec.json import encode
 from msgspec.structs import replace
 
@@ -67,12 +65,13 @@ from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.gangs import HeldPods, discount_held_pods
 from scheduler.what_if.headings import TODAYS_NODES, list_failing_counts, rank_failing
 from scheduler.what_if.in_place import list_updated_in_place, were_all_unready
-from scheduler.what_if.node_loss import explain_stranded_pod
+from scheduler.what_if.node_loss import find_stranding
 from scheduler.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements, mark_daemon_nodes
 from scheduler.what_if.preemptions import Preemptions
 from scheduler.what_if.result import (
     FAILING,
     UNCHECKED_STARTS,
+    Failure,
     Move,
     ObjectProblem,
     Pictures,
@@ -91,6 +90,7 @@ from scheduler.what_if.unchecked import judge_ignored_fields
 MAX_DOUBTED = 50
 """The maximum number of workloads with a Pending pod that are checked for causes that are not simulated."""
 _CHEAP_PODS, _MAX_POOL_CHECKS = 300, 5
+_REFUSED_PODS = "The API server refuses its pods"
 _STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
 _STATEFUL_EXPLANATION = "Its pod is replaced only once it is confirmed gone, and a lost node confirms nothing."
 
@@ -113,9 +113,10 @@ class Assessment:
 
     `lost`: nodes whose pods stopped. `excused`: pods that need no replacement. `required`: workloads that must run
     completely, whatever they did before, each with its status if it does. `causes`: failure reasons that the analysis
-    already knows. `failures`: workloads that fail although their counts are right. `webhooks`: the names of those that
-    are assumed to accept a request. `server_judged`: the objects, with their pods, on which a dry run on the API server
-    has decided. `blockers`, `unknowns`, `assumptions` and `not_checked` follow from `caveats`.
+    already knows. `failures`: workloads that fail although their counts are right. In both, a text is one clause.
+    `webhooks`: the names of those that are assumed to accept a request. `server_judged`: the objects, with their pods,
+    on which a dry run on the API server has decided. `blockers`, `unknowns`, `assumptions` and `not_checked` follow
+    from `caveats`.
     """
 
     _names_preemptors = True
@@ -128,8 +129,8 @@ class Assessment:
         self.required: dict[ObjectKey, Status] = {}
         self.deleted: set[ObjectKey] = set()
         self.superseded: set[ObjectKey] = set()  # workloads whose replicas another one takes over
-        self.causes: dict[ObjectKey, str] = {}
-        self.failures: dict[ObjectKey, str] = {}
+        self.causes: dict[ObjectKey, Failure | str] = {}
+        self.failures: dict[ObjectKey, Failure | str] = {}
         self.caveats: list[Caveat] = []
         self.blockers: list[ObjectProblem] = []
         self.unknowns: list[str] = []
@@ -142,7 +143,7 @@ class Assessment:
         self._doubted = 0
         self._controllers, self._controllers_seq = ControllerFinder(run.after, run.before), run.after.seq
         self._admission_doubts: dict[ObjectKey, Caveat] = {}
-        self._rejected: dict[str, str] = {}
+        self._rejected: dict[str, Failure | str] = {}
 
     def find_controller(self, pod: Pod) -> ObjectKey:
         """Return the key under which a pod of the run is counted, even if the run has deleted its owners."""
@@ -281,15 +282,17 @@ class Assessment:
             for pod in summary.stranded:
                 if pod.node_name not in self.lost or summary.is_node_bound:
                     continue
-                if cause := explain_stranded_pod(state, zones, pod):
+                if cause := find_stranding(state, zones, pod):
                     self.causes.setdefault(key, cause)
 
-    def _find_rejected_pods(self) -> dict[str, str]:
+    def _find_rejected_pods(self) -> dict[str, Failure | str]:
         """Find new pods that have a node but would not start. With spec.nodeName, only the kubelet checks them."""
-        run, causes, down = self.run, {}, list_lost_nodes(self.run.after)
+        run, causes, down = self.run, dict[str, Failure | str](), list_lost_nodes(self.run.after)
         for pod in run.list_placed():
-            if cause := run.explain_attaching(pod) or explain_failed_pull(run.after.pod(pod.key) or pod):
-                causes[pod.key] = cause
+            if cause := run.explain_attaching(pod):
+                causes[pod.key] = Failure(cause, "Its ReadWriteOnce claim is still attached to another node")
+            elif cause := explain_failed_pull(run.after.pod(pod.key) or pod):
+                causes[pod.key] = Failure(cause, f"An image of {pod.key} does not start")
             elif pod.node_name in down:
                 causes[pod.key] = f"{pod.key} is assigned to {pod.node_name}, which is not ready."
             elif pod.node_name in self.cordoned and not is_node_bound(pod):
@@ -303,7 +306,7 @@ class Assessment:
         """Discount the new pods that a policy or webhook would refuse, and yield what is taken for granted."""
         run = self.run
         for pods, review in review_new_pods(run):
-            key, cause = self.find_controller(pods[-1]), f"The API server refuses its pods: {review.refusal}."
+            key, cause = self.find_controller(pods[-1]), Failure.quote(_REFUSED_PODS, review.refusal)
             if find_top_owner(run.after, key) in self.server_judged or key in self.deleted:
                 continue
             self.webhooks += review.webhooks
@@ -333,7 +336,7 @@ class Assessment:
             key = self.find_controller(pod)
             self.webhooks += review.webhooks
             if review.refusal:
-                self.failures[key] = f"The API server refuses to update its pods: {review.refusal}."
+                self.failures[key] = Failure.quote("The API server refuses to update its pods", review.refusal)
             elif review.doubt:
                 self._admission_doubts[key] = Caveat.unknown("admission", review.doubt)
 
@@ -359,23 +362,23 @@ class Assessment:
         has_killed_pods = has_lost_pods and not any(pod.node_name in self.lost for pod in moved)
         if has_killed_pods and (assumption := describe_assumed_exit(state, key)):
             self.add(Caveat.assumption("exit-code", assumption, subject=key))
-        failure = "" if excused and not has_lost_pods else self._explain_new_job_failure(key)
+        job_failure = "" if excused and not has_lost_pods else self._explain_new_job_failure(key)
         change = WorkloadChange(before, after, key in self.required, excused)
         result.is_harmed = change.is_harmed
-        failure = failure or self.failures.get(key, "")
+        failure = job_failure or self.failures.get(key)
         if change.is_required and not (failure or change.fails):
             failure = self._explain_denial(key)
         is_rejected = change.is_required and any(pod.key in self._rejected for pod in after.pods)
         if failure or is_rejected or change.fails:
-            result.status, result.cause = "degraded" if result.after else "down", failure
-            if not failure:
+            result.status = "degraded" if result.after else "down"
+            if failure:
+                _record_failure(result, failure)
+            else:
                 caveat = self._explain_failure(result, after, moved)
             if caveat and (self.run.is_exhausted or not failure):
                 self.add(result.mark_unknown(caveat))
             elif self.run.is_exhausted:
                 result.mark_unknown(Caveat.unknown("step-limit", "The run ended before its pods were all placed."))
-            else:
-                result.explanation = result.explanation or result.cause
             return result
         caveats = [caveat]
         if moved and not excused:
@@ -404,12 +407,10 @@ class Assessment:
     def _explain_new_job_failure(self, key: ObjectKey) -> str:
         return "" if explain_job_failure(self.run.before, key) else explain_job_failure(self.run.after, key)
 
-    def _explain_denial(self, key: ObjectKey) -> str:
+    def _explain_denial(self, key: ObjectKey) -> Failure | None:
         """Return why a workload that has enough pods cannot finish its change, if a policy is the cause."""
         obstacle = find_refusal(self.run.after, key) if has_policies(self.run.after) else None
-        if obstacle is None or obstacle.code is not RejectionCode.POLICY:
-            return ""
-        return f"{capitalize(obstacle.cause)}."
+        return explain_obstacle(obstacle) if obstacle and obstacle.code is RejectionCode.POLICY else None
 
     def _has_gap(self, before: WorkloadSummary, placed: list[Pod]) -> bool:
         """Return whether all the workload's ready pods were deleted before any new one had a node.
@@ -437,18 +438,19 @@ class Assessment:
             return Caveat.unknown("described-input", UNKNOWN_OWNER)
         rejected = next((self._rejected[pod.key] for pod in after.pods if pod.key in self._rejected), "")
         if known := self.causes.get(key) or rejected:
-            result.cause = known
+            _record_failure(result, known)
             explain_stateful_loss(result, after, self.lost)
             return None
         if key[0] == "Pod" and not after.pods and moved and is_orphan(moved[0]):
             preemptor = self.run.victims.get(moved[0].key)
-            result.cause = f"{f'Preempted by {preemptor}' if preemptor else 'Evicted'}, and no controller recreates it."
+            fate = f"Preempted by {preemptor}" if preemptor else "Evicted"
+            _record_failure(result, f"{fate}, and no controller recreates it.")
             return None
         if not after.pending and (refusal := self._explain_refused_copies(moved)):
-            result.cause = f"The API server refuses its pods: {refusal}."
+            Failure.quote(_REFUSED_PODS, refusal).copy_to(result)
             return None
         if not after.pending:
-            explain_shortfall(state, key, after).copy_to(result)
+            find_shortfall(state, key, after).copy_to(result)
             obstacle = find_creation_obstacle(state, key, after)
             caveat = unknowns.judge_obstacle(state, obstacle) or unknowns.judge_new_webhook(self.run, obstacle)
             return caveat or self._judge_withdrawn(key) or self._judge_ignored(key)
@@ -460,7 +462,7 @@ class Assessment:
             pod, caveat, after = bare, None, copy(after)
             after.pods = [bare if other.key == bare.key else other for other in after.pods]
         no_node = judge_no_node(state, pod) if is_checked else NoNode()
-        explain_shortfall(state, key, after, no_node, self.lost).copy_to(result)
+        find_shortfall(state, key, after, no_node, self.lost).copy_to(result)
         if (
             key in self.required
             and result.key not in self.server_judged
@@ -550,6 +552,10 @@ class Assessment:
         return bool(run.victims) or not all(_has_room(run.after, pod) for pod in samples.values())
 
 
+def _record_failure(row: WorkloadResult, failure: Failure | str) -> None:
+    (Failure(failure) if isinstance(failure, str) else failure).copy_to(row)
+
+
 def _describe_needs(pod: Pod) -> bytes:
     spec = pod.spec
     rules = spec.node_selector, spec.tolerations, spec.affinity and spec.affinity.node_affinity, spec.scheduler_name
@@ -589,45 +595,28 @@ def choose_pending(state: Simulation, replicas: WorkloadSummary) -> Pod:
     return max(replicas.pending, key=lambda pod: one.entry.timestamp_us if (one := state.queued(pod.key)) else 0)
 
 
-class Shortfall(NamedTuple):
-    """Why a workload lacks pods, as the fields of a `WorkloadResult`."""
-
-    cause: str
-    reason: str
-    explanation: str
-
-    def copy_to(self, row: WorkloadResult) -> None:
-        row.cause, row.reason, row.explanation = self
-        row.lacks_room = isinstance(self, _LackOfRoom) or UNSET
-
-
-class _LackOfRoom(Shortfall):
-    """A shortfall whose reason is that the nodes are full."""
-
-
-def _classify_conflict(conflict: Conflict) -> type[Shortfall]:
-    is_full = conflict.is_crowding and conflict.blocker.reason.code.plugin == "NodeResourcesFit"
-    return _LackOfRoom if is_full else Shortfall
+def _is_lack_of_room(conflict: Conflict) -> bool:
+    return conflict.is_crowding and conflict.blocker.reason.code.plugin == "NodeResourcesFit"
 
 
 def describe_shortfall(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
     """Say why a workload has fewer ready pods than it wants."""
-    return explain_shortfall(state, key, replicas).cause
+    return find_shortfall(state, key, replicas).cause
 
 
 def explain_stateful_loss(row: WorkloadResult, replicas: WorkloadSummary, lost: Collection[str]) -> None:
     """Give the row the reason that all workloads share whose stateful pod is on a lost node, if it is one of them."""
     if any(is_stateful(pod) and pod.node_name in lost for pod in replicas.stranded):
-        row.reason, row.explanation, row.lacks_room = _STATEFUL_REASON, _STATEFUL_EXPLANATION, UNSET
+        Failure(row.cause, reason=_STATEFUL_REASON, explanation=_STATEFUL_EXPLANATION).copy_to(row)
 
 
-def explain_shortfall(
+def find_shortfall(
     state: Simulation,
     key: ObjectKey,
     replicas: WorkloadSummary,
     no_node: NoNode | None = None,
     lost: Collection[str] = (),
-) -> Shortfall:
+) -> Failure:
     """Explain a shortfall, with the autoscalers' answer for a Pending pod. A limit that stops them comes first."""
     if not replicas.pending:
         composite = find_composite(state, key)
@@ -635,12 +624,12 @@ def explain_shortfall(
             if composite and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters())):
                 cause = join_sentences(strip_markup(conflict.text), describe_withdrawal(composite))
                 reason = f"{strip_markup(conflict.summary)} in subset {get_subset_name(pod)}"
-                return _classify_conflict(conflict)(cause, reason, cause)
-        cause = _describe_missing_pods(state, key, replicas)
-        return Shortfall(cause, "", cause)
+                return Failure(cause, "", reason, cause, _is_lack_of_room(conflict))
+        failure = _explain_missing_pods(state, key, replicas)
+        return failure._replace(explanation=failure.cause)
     pod, no_node = choose_pending(state, replicas), no_node or NoNode()
     message = state.last_message(pod.key).partition(" preemption: ")[0].partition(" no new claims")[0]
-    reason, text, kind = "", "", Shortfall
+    reason, text, lacks_room = "", "", False
     if not has_matching_profile(state, pod):
         message = f"waiting for scheduler {pod.spec.scheduler_name}."
     elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters(), lost)):
@@ -650,28 +639,35 @@ def explain_shortfall(
         if nodes and all(isinstance(node, Node) and is_down(node) for node in nodes):
             reason = "only nodes that are down suit its pods"
         else:
-            kind = _classify_conflict(conflict)
+            lacks_room = _is_lack_of_room(conflict)
     is_gated = (queued := state.queued(pod.key)) is None or queued.is_gated
     message = message or ("SchedulingGated." if is_gated else "not tried in the simulation.")
     lead = f"{count(len(replicas.pending), 'pod')} Pending:"
     if len(subsets := set(map(get_subset_name, replicas.pending))) > 1:  # each has its own nodes, and its own cause
         lead = f"{count(len(replicas.pending), 'pod')} Pending in {count(len(subsets), 'subset')}. In one of them:"
     if no_node.limit:
-        return Shortfall(join_sentences(lead, no_node.text, capitalize(message)), no_node.limit, no_node.brief)
+        return Failure(join_sentences(lead, no_node.text, capitalize(message)), "", no_node.limit, no_node.brief)
     cause = join_sentences(lead, message, no_node.text)
-    return kind(cause, reason or message.removesuffix("."), join_sentences(text, no_node.brief) if text else cause)
+    if not reason:
+        reason = message.removesuffix(".")
+        return Failure(cause, reason.partition(": ")[0], reason, cause)  # only kube-scheduler's message has a colon
+    return Failure(cause, "", reason, join_sentences(text, no_node.brief) if text else cause, lacks_room)
 
 
-def _describe_missing_pods(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
+def _explain_missing_pods(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> Failure:
     if replicas.failed:
-        return describe_job_end(state, key, only_failure=True)
+        return Failure(describe_job_end(state, key, only_failure=True))
     if replicas.unreplaced and (cause := explain_unreplaced(state, replicas.unreplaced[0])):
-        return cause
+        return Failure(cause)
     if obstacle := find_creation_obstacle(state, key, replicas):
-        return f"{capitalize(obstacle.cause)}."
+        return explain_obstacle(obstacle)
     if unready := [pod.key for pod in replicas.pods if not is_ready(state, pod)]:
-        return f"Not ready: {list_some(unready)}."
-    return f"{count(max(replicas.needed - replicas.scheduled, 0), 'pod')} not created."
+        return Failure.quote("Not ready", list_some(unready))
+    return Failure(f"{count(max(replicas.needed - replicas.scheduled, 0), 'pod')} not created.")
+
+
+def explain_obstacle(obstacle: Obstacle) -> Failure:
+    return Failure(f"{capitalize(obstacle.cause)}.", obstacle.clause or f"{obstacle.cause}.")
 
 
 def find_creation_obstacle(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> Obstacle | None:

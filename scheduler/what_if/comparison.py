@@ -24,7 +24,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import MANAGED
 from scheduler.fixes.scaling_trial import review_scaling
 from scheduler.what_if.allocation import compare_allocation
-from scheduler.what_if.assessment import MAX_DOUBTED, describe_shortfall, explain_shortfall, list_short
+from scheduler.what_if.assessment import MAX_DOUBTED, describe_shortfall, find_shortfall, list_short
 from scheduler.what_if.autoscalers import judge_no_node
 from scheduler.what_if.baseline import Baseline, measure_changes
 from scheduler.what_if.drawn_nodes import record_nodes
@@ -85,7 +85,7 @@ def compare_states(
     for number, row in enumerate(short):
         replicas = new[row.controller]
         no_node = judge_no_node(after, replicas.pending[-1]) if replicas.pending and number < MAX_DOUBTED else None
-        explain_shortfall(after, row.controller, replicas, no_node).copy_to(row)
+        find_shortfall(after, row.controller, replicas, no_node).copy_to(row)
     result.add_caveats(*(Caveat.unknown("unknown-edit", text) for text in doubts))
     result.workloads = merge_by_owner(result.workloads)
     if not is_settled:

@@ -26,7 +26,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import is_cut_off, is_deletion_overdue, never_stops
 from scheduler.engine.state.work import NODE_REMOVERS, SCALE_DOWN
 from scheduler.what_if.admission.nodes import block_eviction, judge_drain
-from scheduler.what_if.assessment import Assessment, TaskResult, explain_shortfall
+from scheduler.what_if.assessment import Assessment, TaskResult, find_shortfall
 from scheduler.what_if.autoscalers import judge_no_node, judge_surge
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.durations import describe_duration
@@ -251,7 +251,7 @@ def _judge_pods(state: SimulationState, name: str, question: Question) -> Iterat
             causes["stuck-deletion"] = (f"It has been terminating since {deleted}, and the drain waits for it.",)
         if causes:
             parts = [part for cause in causes.values() for part in (" ", *cause)][1:]
-            yield Caveat.blocker(next(iter(causes)), get_key("Pod", pod), *parts, node=name)
+            yield Caveat.blocker(next(iter(causes)), get_key("Pod", pod), *parts, node=name, clause="It cannot leave")
 
 
 def is_unreachable(node: Node) -> bool:
@@ -301,12 +301,9 @@ def _judge_deadlock(
             continue
         seen.add(number)
         status, covered = api.get_status(number), list(filter(is_active, index.select(budget)))
-        cause = (
-            f"Eviction of {pod.key} blocked: {status.current_healthy or 0} healthy, "
-            f"{status.desired_healthy or 0} required."
-        )
+        cause = f"{status.current_healthy or 0} healthy, {status.desired_healthy or 0} required."
         if not status.expected_pods:
-            cause = f"Eviction of {pod.key} blocked: the budget cannot count the expected pods, so it allows nothing."
+            cause = "the budget cannot count the expected pods, so it allows nothing."
         elif unready := [one for one in covered if not disruption.is_ready(state, one)]:
             key = assessment.find_controller(unready[0])
             replicas = count_replicas(state, key, unready)
@@ -317,8 +314,9 @@ def _judge_deadlock(
                     lead = f"PodDisruptionBudget {budget.name} waits for {unready[0].key}. "
                     yield caveat.attribute(get_key(disruption.KIND, budget), lead)
                     continue
-            cause += f" {explain_shortfall(state, key, replicas, no_node).cause}"
-        yield Caveat.blocker("budget", get_key(disruption.KIND, budget), cause, node=pod.node_name)
+            cause += f" {find_shortfall(state, key, replicas, no_node).cause}"
+        clause = f"Eviction of {pod.key} blocked"
+        yield Caveat.blocker("budget", get_key(disruption.KIND, budget), clause, f": {cause}", node=pod.node_name)
 
 
 SOLVER = Solver(

@@ -224,8 +224,9 @@ class EditAssessment(Assessment):
             if not isinstance(node, Node) or not node.spec.unschedulable:  # a later step has ended the drain
                 continue
             if is_unreachable(node) and not is_out_of_service(node) and self._has_forced_deletions(name):
-                text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
-                yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
+                text = "Its kubelet is unreachable, so a real drain never finishes."
+                difference = " Here, its pods were deleted anyway."
+                yield Caveat.blocker("unreachable-node", ("Node", "", name), text, difference, node=name)
             if not self.run.is_exhausted:
                 yield from self._judge_remaining(node)
             yield from self._doubt_evictions(name)
@@ -258,7 +259,7 @@ class EditAssessment(Assessment):
             may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)
             if eviction.fate == "blocked" and may_be_deleted and name in self._drained:
                 self.blocked_nodes.add(name)
-            yield Caveat.blocker("eviction", key, f"It is still on {name}{why and ': '}{why}.", node=name)
+            yield Caveat.blocker("eviction", key, f"It is still on {name}", f"{why and ': '}{why}.", node=name)
 
     def _doubt_evictions(self, node: str) -> Iterator[Caveat]:
         """Yield what a real API server might say to the evictions that the engine has carried out."""

@@ -37,5 +37,5 @@ def discount_held_pods(row: WorkloadResult, before: HeldPods, after: HeldPods, *
         row.set_cause("")
     elif held and row.status in FAILING:
         row.status, row.reason, row.lacks_room = "degraded" if row.after else "down", GANG_REASON, False
-        row.explanation = join_sentences(after.texts[key], row.explanation)
+        row.clause, row.explanation = GANG_REASON, join_sentences(after.texts[key], row.explanation)
         row.set_cause(f"{after.texts[key]} ", *row.list_cause_parts())

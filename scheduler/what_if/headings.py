@@ -34,6 +34,7 @@ _BLOCKER_NAMES = {
     "several-budgets": "a pod with several budgets",
 }
 _MAX_REASON = 110
+_ORDINARY_WORD = re.compile(r"(A|An|The|It|Its|No|Not|Evicted|Eviction|Preempted|This|Lost|Zone)\b")
 TODAYS_NODES = "todays-nodes"
 
 
@@ -98,7 +99,7 @@ def describe_failure(result: Result, change: str) -> Summary:
     failing = rank_failing(rows)
     if blockers := select_level(list_caveats(result), Level.BLOCKER):
         titles = list_some((blocker.title for blocker in result.blockers), 1)
-        reasons = {_shorten_cause(blocker.text) for blocker in blockers}
+        reasons = {format_reason(blocker.clause) for blocker in blockers}
         heading = Summary(f"{change} fails at {titles}", reasons.pop() if len(reasons) == 1 else "")
         return heading.add(count_failing(rows))
     status, reason = failing[0].status_label, _find_reason(failing[0])
@@ -160,13 +161,12 @@ def list_failing_counts(rows: Iterable[WorkloadResult]) -> list[str]:
 
 
 def _find_reason(row: WorkloadResult) -> str:
-    return _shorten_cause(row.reason or row.explanation or row.cause)
+    return format_reason(row.clause or row.reason or row.cause)
 
 
-def _shorten_cause(text: str) -> str:
-    """Return the first clause of a cause as it reads after a colon, or "" if that is too long for a heading."""
-    clause = re.split(r"[.:](?: |$)", text, maxsplit=1)[0]
-    clause = clause.rpartition(" (")[0] if clause.count("(") > clause.count(")") else clause
-    if re.match(r"(A|An|The|It|Its|No|Not|Evicted|Preempted|Exceeded|This|Error|Failed|Violates|Zone)\b", clause):
+def format_reason(clause: str) -> str:
+    """Return a clause as it reads after a heading's colon, or "" if it is too long, one word, or has a flag."""
+    clause = clause.removesuffix(".")
+    if _ORDINARY_WORD.match(clause):
         clause = clause[0].lower() + clause[1:]
     return clause if len(clause) <= _MAX_REASON and " " in clause and "--" not in clause else ""

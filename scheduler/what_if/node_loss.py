@@ -32,6 +32,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.nodes import get_node
+from scheduler.what_if.result import Failure
 from scheduler.what_if.run import Run
 
 OUT_OF_SERVICE_SECONDS = 300
@@ -92,7 +93,7 @@ class NodeLoss:
         if pod.key in self.evictions or pod.key not in self._pods:
             return ""
         why_not = _explain_not_evicted(self._health, get_node(self._run.before, pod.node_name), pod)
-        return why_not or self._refused.get(pod.key, "")
+        return why_not.cause if why_not else self._refused.get(pod.key, "")
 
     def _take_shortcuts(self) -> None:
         """Plan to taint many nodes at once, which needs far fewer reconciles. Reported times keep each zone's pace."""
@@ -143,22 +144,24 @@ class NodeLoss:
                 self.evictions.setdefault(pod.key, seconds)
 
 
-def explain_stranded_pod(state: SimulationState, zones: ZoneHealth, pod: Pod) -> str:
+def find_stranding(state: SimulationState, zones: ZoneHealth, pod: Pod) -> Failure | str:
     """Return why a pod of a lost node gets no replacement, or "" if it has yet to be evicted."""
     if pod.is_terminating or is_stateful(pod) or is_orphan(pod):
         return explain_unreplaced(state, pod)
-    why_not = _explain_not_evicted(zones, get_node(state, pod.node_name), pod)
-    return why_not or pod.annotations.get(DELETION_REFUSED, "")
+    if failure := _explain_not_evicted(zones, get_node(state, pod.node_name), pod):
+        return failure
+    refusal = pod.annotations.get(DELETION_REFUSED, "")
+    return refusal and Failure(refusal, "admission keeps its pods on the lost node")
 
 
-def _explain_not_evicted(zones: ZoneHealth, node: Node, pod: Pod) -> str:
-    if why_not := zones.find_interval(get_zone_key(node))[1]:
-        return why_not
+def _explain_not_evicted(zones: ZoneHealth, node: Node, pod: Pod) -> Failure | None:
+    if why_not := zones.find_interval(zone := get_zone_key(node))[1]:
+        return Failure(why_not, "" if zones.is_all_down else zones.describe(zone))
     taint = find_unready_taint(node.taints) or _UNREACHABLE_TAINT
     seconds = measure_toleration(pod, [taint])
     if seconds is None or seconds > MAX_WAIT_SECONDS:
-        return f"Its pods tolerate {taint.key} indefinitely, so they are not evicted."
-    return ""
+        return Failure(f"Its pods tolerate {taint.key} indefinitely, so they are not evicted.")
+    return None
 
 
 def _build_taint_patch(node: Node, taint: Taint) -> Manifest:

@@ -28,7 +28,7 @@ from scheduler.engine.versions import describe_unsupported
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.what_if import unknowns
 from scheduler.what_if.allocation import compare_allocation
-from scheduler.what_if.assessment import TaskResult, explain_shortfall
+from scheduler.what_if.assessment import TaskResult, find_shortfall
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.headings import describe_failure, name_workloads
@@ -225,7 +225,7 @@ def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Resul
             one.status = "degraded" if new else "down"
             one.cause = "Preempted."
             if key in after:
-                explain_shortfall(proposed.after, key, after[key]).copy_to(one)
+                find_shortfall(proposed.after, key, after[key]).copy_to(one)
         elif new < min(settled.scheduled, settled.desired):
             stranded.append(one.title)
         if own and one.status == "unaffected":

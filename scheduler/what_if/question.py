@@ -1,7 +1,7 @@
 """The what-if questions and their options, from which the CLI flags, the API schema and the page's form are derived."""
 
 from dataclasses import dataclass, replace
-from typing import Annotated, Any, Literal, get_args, get_type_hints
+from typing import Annotated, Any, Literal, Self, get_args, get_type_hints
 
 import msgspec
 
@@ -80,7 +80,8 @@ class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     `keys` are those that it would have. `absence` completes "It needs NAME, …" for one that the release's pods would
     not find. `removed` has the identity and labels of an object that Helm would delete. `option` would lift the
     refusal or settle the doubt. `drops_fields`: the server drops all of the object's unknown fields.
-    `is_server_side`: for Helm's record, how the last revision was applied.
+    `is_server_side`: for Helm's record, how the last revision was applied. `clause` is the part of `refusal` before
+    its colon, if it has one.
     """
 
     key: ObjectKey
@@ -95,6 +96,11 @@ class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     option: str = ""
     drops_fields: bool = False
     is_server_side: bool | None = None
+    clause: str = ""
+
+    @classmethod
+    def quote(cls, key: ObjectKey, clause: str, detail: str, option: str = "") -> Self:
+        return cls(key, refusal=f"{clause}: {detail}.", option=option, clause=clause)
 
 
 class Release(msgspec.Struct, frozen=True, omit_defaults=True):

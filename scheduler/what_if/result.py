@@ -2,7 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable
-from typing import Any, Literal, Protocol, Self, get_args
+from typing import Any, Literal, NamedTuple, Protocol, Self, get_args
 
 from msgspec import UNSET, Struct, UnsetType, field
 from msgspec.structs import replace
@@ -95,6 +95,7 @@ class WorkloadResult(Subject):
     is_harmed: bool = False  # whether it ends short of pods, and lacks more than without the change
     pending: int = 0  # its pods without a node at the end
     lacks_room: bool | UnsetType = UNSET  # set if its `reason` is that the nodes are full; not exported
+    clause: str | UnsetType = UNSET  # its `Failure.clause`; not exported
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
@@ -146,6 +147,29 @@ class WorkloadResult(Subject):
         self.status, self.reason, self.explanation = "unknown", "", ""
         self.set_cause(*caveat.list_parts())
         return caveat.attribute(self.key)
+
+
+class Failure(NamedTuple):
+    """Why a workload fails, as the fields of a `WorkloadResult`.
+
+    `clause` is what a heading says, unless that is `reason` or all of `cause`. It has a full stop only if it is the
+    first sentence of `cause`.
+    """
+
+    cause: str
+    clause: str = ""
+    reason: str = ""
+    explanation: str = ""
+    lacks_room: bool = False
+
+    @classmethod
+    def quote(cls, clause: str, detail: object) -> Self:
+        return cls(f"{clause}: {detail}.", clause)
+
+    def copy_to(self, row: WorkloadResult) -> None:
+        row.cause, row.reason, row.explanation = self.cause, self.reason, self.explanation or self.cause
+        row.clause = self.clause or (UNSET if self.reason else self.cause)
+        row.lacks_room = self.lacks_room or UNSET
 
 
 class ObjectProblem(Subject):
@@ -493,11 +517,11 @@ class Result(Struct):
 
 
 def omit_unexported(stored: dict[str, Any]) -> dict[str, Any]:
-    """Return the plain data of a result, or of one of its domains or workloads, with only the keys of its JSON."""
+    """Return the plain data of a result, or of one of its parts, with only the keys of its JSON."""
     return {
-        key: list(map(omit_unexported, value)) if key in ("domains", "workloads") else value
+        key: list(map(omit_unexported, value)) if key in ("domains", "workloads", "caveats") else value
         for key, value in stored.items()
-        if key not in ("sections", "lacks_room")
+        if key not in ("sections", "lacks_room", "clause")
     }
 
 

@@ -40,11 +40,15 @@ class Denied(Rejected):
         super().__init__(f'{resource} "{request.name}" is forbidden: {denial}', "", RejectionCode.POLICY, denial)
         self.request = request
 
-    def describe_for_owner(self) -> str:
+    @property
+    def clause(self) -> str:
         """Return a clause about the workload whose controller has sent the request."""
         kind = self.request.manifest["kind"]
         verb = "" if self.request.operation == "CREATE" else f"to {self.request.operation.lower()} "
-        return f"the API server refuses {verb}its {'pods' if kind == 'Pod' else kind}: {self.detail}"
+        return f"the API server refuses {verb}its {'pods' if kind == 'Pod' else kind}"
+
+    def describe_for_owner(self) -> str:
+        return f"{self.clause}: {self.detail}"
 
 
 _API_SERVER_PHRASES = {

@@ -117,6 +117,10 @@ class ZoneHealth:
         self._down = Counter(get_zone_key(node) for node in counted if node.name in lost or is_down(node))
         self.is_all_down = self._sizes == self._down
 
+    def describe(self, zone: tuple[str, str]) -> str:
+        subject = f"Zone {zone[1]}" if zone[1] else "The cluster"
+        return f"{subject} has {self._down[zone]} of {count(self._sizes[zone], 'node')} down."
+
     def find_interval(self, zone: tuple[str, str]) -> tuple[int, str]:
         """Return the seconds between two NoExecute taints in a zone, and the reason if it gets none, or else ""."""
         if self.is_all_down:
@@ -127,6 +131,6 @@ class ZoneHealth:
         if size > LARGE_ZONE_NODES:
             return SLOW_NODE_SECONDS, ""
         return 0, (
-            f"{f'Zone {zone[1]}' if zone[1] else 'The cluster'} has {down} of {count(size, 'node')} down. From 55% of "
-            f"at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, so its pods are not replaced."
+            f"{self.describe(zone)} From 55% of at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, "
+            "so its pods are not replaced."
         )

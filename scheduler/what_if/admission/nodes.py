@@ -34,8 +34,8 @@ def judge_drain(assessment: Assessment, name: str, *, deletes: bool = False) -> 
     if not get_node(run.before, name).spec.unschedulable:
         review = _review_node_update(run, name, {"unschedulable": True})
         if review.refusal:
-            cause = f"It cannot be cordoned: {review.refusal}."
-            yield Caveat.blocker("cordon-refused", ("Node", "", name), cause, node=name)
+            cause = "It cannot be cordoned", f": {review.refusal}."
+            yield Caveat.blocker("cordon-refused", ("Node", "", name), *cause, node=name)
         if review.doubt:
             yield UNCHECKED_POLICIES
     for pod in (found.pod for found in run.before.cluster.pods_on(name) if not is_node_bound(found.pod)):
@@ -51,8 +51,8 @@ def judge_drain(assessment: Assessment, name: str, *, deletes: bool = False) -> 
 
 
 def block_eviction(pod: Pod, refusal: str) -> Caveat:
-    cause = f"Its eviction is refused: {refusal}."
-    return Caveat.blocker("eviction-refused", get_key("Pod", pod), cause, node=pod.node_name)
+    cause = "Its eviction is refused", f": {refusal}."
+    return Caveat.blocker("eviction-refused", get_key("Pod", pod), *cause, node=pod.node_name)
 
 
 def review_outage(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, str], bool]:

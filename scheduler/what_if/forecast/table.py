@@ -21,7 +21,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.node_conditions import measure_toleration
-from scheduler.what_if.assessment import MAX_DOUBTED, explain_shortfall, explain_stateful_loss
+from scheduler.what_if.assessment import MAX_DOUBTED, explain_stateful_loss, find_shortfall
 from scheduler.what_if.autoscalers import judge_no_node
 from scheduler.what_if.fit_errors import describe_cause, explain_fit_errors
 from scheduler.what_if.forecast.differences import LOSS_CAUSES, Differences, Effect, Fate
@@ -248,7 +248,7 @@ class TableBuilder:
                 verdict.cause = next(LOSS_CAUSES[effect.fate] for effect in row.effects if effect.fate in LOSS_CAUSES)
             else:
                 no_node = judge_no_node(self._state, end.pending[-1]) if end.pending and number < MAX_DOUBTED else None
-                explain_shortfall(self._state, row.owner, end, no_node, lost).copy_to(verdict)
+                find_shortfall(self._state, row.owner, end, no_node, lost).copy_to(verdict)
                 explain_stateful_loss(verdict, end, lost)
             self.add_verdict(verdict)
 

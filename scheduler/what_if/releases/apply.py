@@ -8,7 +8,7 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
 from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count, format_name, list_some, uncapitalize
+from scheduler.engine.formatting import count, format_name, list_some
 from scheduler.engine.objects import ObjectKey, api_kind, select_kinds
 from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.simulation.simulation import Simulation
@@ -16,7 +16,7 @@ from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.durations import describe_duration
-from scheduler.what_if.headings import count_failing, describe_downtime, describe_failure, name_workloads
+from scheduler.what_if.headings import count_failing, describe_downtime, describe_failure, format_reason, name_workloads
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.dips import DIP_CODES, USUAL_DIP, Dips, list_interrupted_composites
 from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
@@ -122,7 +122,7 @@ def _summarize(assessment: Assessment, result: Result, dip_causes: Mapping[Objec
             f"from {count(row.before, 'ready pod')} to {row.fewest_ready}",
             dip_causes.get(row.key, USUAL_DIP),
         )
-        heading = Summary(f"The release takes {name_workloads([row])} {fall}", uncapitalize(cause).removesuffix("."))
+        heading = Summary(f"The release takes {name_workloads([row])} {fall}", format_reason(cause))
         more = f"It also takes too many pods from {name_workloads(others)}." if others else ""
         return heading.add(more, count_failing(result.workloads))
     if result.verdict != "ok":

@@ -46,6 +46,7 @@ from scheduler.what_if.releases.targets import (
     judge_toleration_gate,
 )
 from scheduler.what_if.releases.tools import Tool
+from scheduler.what_if.result import Failure
 from scheduler.what_if.unknowns import judge_obstacle
 
 _MAX_SET_NAME = 52  # the rest of a label's 63 characters is the hash of a revision
@@ -56,7 +57,7 @@ def refuse(assessment: Assessment, key: ObjectKey, error: Invalid) -> None:
     if caveat := judge_obstacle(assessment.run.after, Obstacle.from_error(error)):
         assessment.add(caveat.attribute(key))
     else:
-        assessment.add(Caveat.blocker("admission", key, f"The API server refuses it: {error}."))
+        assessment.add(Caveat.blocker("admission", key, "The API server refuses it", f": {error}."))
 
 
 def judge_release(assessment: Assessment, release: Release, tool: Tool) -> Iterator[Caveat]:
@@ -95,8 +96,8 @@ def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest, *
     if key[0] == "Service" and not is_validated:
         assessment.collect(judge_addresses(state, key, {}, admitted))
     if key[0] == "StatefulSet" and len(key[2]) > _MAX_SET_NAME:
-        text = f"The API server refuses its pods: metadata.name must be no more than {_MAX_SET_NAME} characters."
-        assessment.add(Caveat.blocker("admission", key, text))
+        rule = f"metadata.name must be no more than {_MAX_SET_NAME} characters"
+        assessment.add(Caveat.blocker("admission", key, "The API server refuses its pods", f": {rule}."))
     review_object(assessment, key, Request(admitted))
     if key[0] == "Job" and (list_hooks(admitted) or list_sync_hooks(admitted)):  # gone before pods are reviewed
         template = admitted["spec"]["template"]
@@ -148,7 +149,7 @@ def _update_pod(assessment: Assessment, key: ObjectKey, old: Manifest, new: Mani
         assessment.required[key] = "updated"
     if (defect := find_defect(after)) and not find_defect(before):
         assessment.required[key] = "updated"
-        assessment.failures[key] = f"It would not become ready again: {defect}."
+        assessment.failures[key] = Failure.quote("It would not become ready again", defect)
 
 
 def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> None:

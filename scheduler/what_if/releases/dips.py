@@ -60,7 +60,7 @@ class Dips:
             floor = min(was.desired, desired) - max(was.desired - was.ready, 0) - allowed
             if self.count_fewest(key) + preempted[key] < floor:
                 code, cause = causes.get(key, USUAL_DIP)
-                yield Caveat.blocker(code, key, f"{cause} Its own strategy would keep {floor:,} ready.")
+                yield Caveat.blocker(code, key, cause, f" Its own strategy would keep {floor:,} ready.")
 
     def record(self, result: Result) -> None:
         """Give each row its owner's fewest ready pods, and keep the deepest dips for the chart."""

@@ -23,6 +23,7 @@ from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.contents import Contents
+from scheduler.what_if.result import Failure
 
 
 def review_object(assessment: Assessment, key: ObjectKey, request: Request, condition: str = "") -> None:
@@ -44,7 +45,7 @@ def review_others(assessment: Assessment, contents: Contents) -> None:
         try:
             review_object(assessment, key, Request(manifest, is_partial=True), condition)
         except Invalid as error:
-            assessment.add(Caveat.blocker("admission", key, f"The API server refuses it: {error}."))
+            assessment.add(Caveat.blocker("admission", key, "The API server refuses it", f": {error}."))
         if condition:
             review_object(assessment, key, Request(manifest, "UPDATE", manifest, is_partial=True), "if it has changed")
 
@@ -68,7 +69,7 @@ def judge_replica_sets(assessment: Assessment) -> Iterator[Caveat]:
         review, kind = review_admitted(run, request), api_kind(key[0])
         assessment.webhooks += review.webhooks
         if review.refusal:
-            assessment.failures[owner] = f"The API server refuses its {kind}: {review.refusal}."
+            assessment.failures[owner] = Failure.quote(f"The API server refuses its {kind}", review.refusal)
         elif review.doubt:
             yield Caveat.about("admission", owner, f"Its {kind}: {review.doubt}")
 
@@ -85,7 +86,7 @@ def judge_cron_jobs(assessment: Assessment) -> Iterator[Caveat]:
         review = review_request(run, build_creation(run.after, "Job", job), is_retried=True)
         assessment.webhooks += review.webhooks
         if review.refusal:
-            yield Caveat.blocker("admission", key, f"The API server refuses its Jobs: {review.refusal}.")
+            yield Caveat.blocker("admission", key, "The API server refuses its Jobs", f": {review.refusal}.")
         elif review.doubt:
             yield Caveat.about("admission", key, f"Its Jobs: {review.doubt}")
 
@@ -108,7 +109,7 @@ def judge_deletions(assessment: Assessment, release: Release) -> Iterator[Caveat
         if review.refusal and run.assumptions == AS_RUN:  # Run has carried it out, as for the garbage collector
             yield Caveat.about("admission", key, f"a real API server refuses its deletion: {review.refusal}.")
         elif review.refusal:
-            yield Caveat.blocker("deletion-refused", key, f"Its deletion is refused: {review.refusal}.")
+            yield Caveat.blocker("deletion-refused", key, "Its deletion is refused", f": {review.refusal}.")
 
 
 def judge_webhook_backends(assessment: Assessment, contents: Contents) -> Iterator[Caveat]:

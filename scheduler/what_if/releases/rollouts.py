@@ -32,9 +32,11 @@ from scheduler.what_if.question import Release
 from scheduler.what_if.releases.checks import judge_release
 from scheduler.what_if.releases.lifecycle_hooks import judge_lifecycle_hooks
 from scheduler.what_if.releases.tools import Tool
-from scheduler.what_if.result import Result
+from scheduler.what_if.result import Failure, Result
 from scheduler.what_if.unchecked import judge_later_effects
 from scheduler.what_if.unknowns import judge_new_webhook, judge_obstacle
+
+_UNFINISHED = "The rollout does not finish."
 
 
 def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None = None) -> Iterator[Caveat]:
@@ -61,7 +63,7 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
                 if caveat := judge_obstacle(state, obstacle) or judge_new_webhook(assessment.run, obstacle):
                     yield caveat.attribute(assessment.find_owner(key))
                 else:
-                    assessment.failures[key] = f"The rollout does not finish. {cause}"
+                    assessment.failures[key] = Failure(f"{_UNFINISHED} {cause}", _UNFINISHED)
     yield from judge_release(assessment, release, tool or Tool())
     for key in assessment.required:
         for rescaling in find_rescalings(before, state, key) if before.cluster.get(*key) else ():
@@ -88,26 +90,26 @@ def explain_self_blocking(assessment: Assessment, result: Result) -> None:
                 one.explanation += f" {strip_markup(cause.text)}"
 
 
-def _explain_refused_update(state: SimulationState, key: ObjectKey) -> str:
-    """Return why a UnitedDeployment cannot pass the change on to a subset's workload, or ""."""
+def _explain_refused_update(state: SimulationState, key: ObjectKey) -> Failure | None:
+    """Return why a UnitedDeployment cannot pass the change on to a subset's workload."""
     united = state.cluster.get(*key)
     if not isinstance(united, UnitedDeployment) or key not in state.work.failures:
-        return ""
+        return None
     try:
         _, result = preview_reconcile(state, key, united)
     except Invalid:
-        return ""
+        return None
     subset = next((update.subset for update in result.updates if update.failed), "")
-    return f"The workload of subset {subset} cannot be updated: {result.error}." if subset else ""
+    return Failure.quote(f"The workload of subset {subset} cannot be updated", result.error) if subset else None
 
 
-def _explain_invalid_subset(assessment: Assessment, key: ObjectKey) -> str:
-    """Return why OpenKruise accepts a UnitedDeployment but refuses a workload that it writes, or ""."""
+def _explain_invalid_subset(assessment: Assessment, key: ObjectKey) -> Failure | None:
+    """Return why OpenKruise accepts a UnitedDeployment but refuses a workload that it writes."""
     accepted = _find_subset_errors(assessment.run.before, key)
     for error, subset in _find_subset_errors(assessment.run.after, key).items():
         if error not in accepted:
-            return f"OpenKruise refuses the workload of subset {subset}: {error}."
-    return ""
+            return Failure.quote(f"OpenKruise refuses the workload of subset {subset}", error)
+    return None
 
 
 def _find_subset_errors(state: SimulationState, key: ObjectKey) -> dict[str, str | None]:

@@ -21,7 +21,8 @@ def record_server_answers(assessment: Assessment, release: Release) -> None:
     answers = release.server_answers.values()
     for answer in answers:
         if answer.refusal:
-            assessment.add(Caveat.blocker("dry-run", answer.key, answer.refusal, *advise_option(answer.option)))
+            advice = advise_option(answer.option)
+            assessment.add(Caveat.blocker("dry-run", answer.key, answer.refusal, *advice, clause=answer.clause))
         if answer.doubt:
             assessment.add(Caveat.about("dry-run", answer.key, answer.doubt, *advise_option(answer.option)))
         if answer.unchecked:

@@ -13,7 +13,6 @@ from scheduler.engine.admission.admission import admit
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.creation import admit_pod, build_admission_context
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_controller, get_key
 from scheduler.engine.objects.kinds import identify_manifest, owner_reference
@@ -25,7 +24,7 @@ from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.stopping import never_stops
 from scheduler.engine.validation.equivalence import are_equivalent
-from scheduler.what_if.assessment import Assessment
+from scheduler.what_if.assessment import Assessment, explain_obstacle
 from scheduler.what_if.result import Status
 
 _RESTARTED = "podium.dev/restarted"
@@ -93,7 +92,7 @@ class Rollout:
         try:
             run.add("Pod", admit_pod(run.after, Policies(run.after), manifest))
         except Invalid as error:
-            assessment.failures[controller] = f"{capitalize(Obstacle.from_error(error).cause)}."
+            assessment.failures[controller] = explain_obstacle(Obstacle.from_error(error))
             return False
         return True
 

@@ -20,6 +20,7 @@ from scheduler.engine.validation.templates import TemplateSpec
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.releases.contents import Contents
 from scheduler.what_if.releases.references import list_references
+from scheduler.what_if.result import Failure
 
 _PULL_FAILURES = ("ImagePullBackOff", "ErrImagePull", "ErrImageNeverPull", "InvalidImageName")
 _FAILURES = (
@@ -32,6 +33,7 @@ _FAILURES = (
 _PLACEMENT = dict.fromkeys(
     ("nodeSelector", "affinity", "tolerations", "topologySpreadConstraints", "priorityClassName")
 )
+_NEVER_COMPLETES = "This hook never completes"
 _IMAGE = re.compile(r"([\w.:\[\]-]+/)?[a-z0-9][a-z0-9._/-]*(?<!/)(:\w[\w.-]{0,127})?(@\w+:[0-9a-f]{32,})?", re.ASCII)
 
 
@@ -40,8 +42,7 @@ def judge_starts(assessment: Assessment, contents: Contents) -> Iterator[Caveat]
     configuration = {found["metadata"]["name"] for found in contents.others if found["kind"] in ("ConfigMap", "Secret")}
     for hook in (found for found in contents.objects if found["kind"] == "Job"):
         if identify_manifest(hook) in assessment.deleted and (cause := find_defect(hook["spec"]["template"]["spec"])):
-            cause = f"This hook never completes: {cause}."
-            yield Caveat.blocker("hook-never-completes", identify_manifest(hook), cause)
+            yield Caveat.blocker("hook-never-completes", identify_manifest(hook), _NEVER_COMPLETES, f": {cause}.")
     changed = filter(assessment.required.__contains__, map(identify_manifest, contents.objects))
     parts = [(key, part) for key in changed for part in list_parts(assessment.run.after, key)]
     for key, part in parts:
@@ -50,7 +51,7 @@ def judge_starts(assessment: Assessment, contents: Contents) -> Iterator[Caveat]
             continue
         spec, owner = _get_pod_spec(workload), assessment.find_owner(key)
         if cause := find_defect(spec):
-            assessment.failures.setdefault(key, f"Its pods would not become ready: {cause}.")
+            assessment.failures.setdefault(key, Failure.quote("Its pods would not become ready", cause))
         elif failure := _find_repeated_failure(assessment.run.before, part, spec):
             cause, is_everywhere = failure
             if is_everywhere and configuration.isdisjoint(found.name for found in list_references(spec)):

@@ -45,13 +45,14 @@ def judge_api_versions(assessment: Assessment, contents: Contents) -> Iterator[C
             yield Caveat.unknown("api-version", text, subject=identify_manifest(manifest))
         else:
             cause = f'The API server has no matches for kind "{kind}" in version "{api_version}".'
+            advice = ""
             if contents.is_helm and is_built_in(api_version):
-                cause += " If the chart chooses the version by the cluster's, render it with --api-versions."
+                advice = " If the chart chooses the version by the cluster's, render it with --api-versions."
             elif contents.is_helm:
-                cause += " If the chart has its CRD, render it with --include-crds."
+                advice = " If the chart has its CRD, render it with --include-crds."
             elif not is_built_in(api_version):
-                cause += " Install its CRD first, in a separate kubectl apply."
-            yield Caveat.blocker("api-version", identify_manifest(manifest), cause)
+                advice = " Install its CRD first, in a separate kubectl apply."
+            yield Caveat.blocker("api-version", identify_manifest(manifest), cause, advice)
 
 
 def judge_toleration_gate(assessment: Assessment, contents: Contents) -> Iterator[Caveat]:

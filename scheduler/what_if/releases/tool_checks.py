@@ -18,7 +18,7 @@ from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Release, ServerAnswer
 from scheduler.what_if.releases.custom import judge_removed_resources
 from scheduler.what_if.releases.server_answers import advise_option
-from scheduler.what_if.releases.tools import Tool, get_helm_release, is_deployed_from_chart
+from scheduler.what_if.releases.tools import NOT_ADOPTED, Tool, get_helm_release, is_deployed_from_chart
 from scheduler.what_if.releases.updates import Update, is_from_server
 
 _FIELDS_MINOR = 34  # manifests/fields.txt has every field up to this version
@@ -32,13 +32,13 @@ def check_takeover(assessment: Assessment, tool: Tool, manifest: Manifest, updat
     if key[0] == "Namespace" and not live.metadata.creation_timestamp:  # Podium's stand-in for an unlisted one
         return True
     if refusal := tool.check_adoption(live):
-        assessment.add(Caveat.blocker("takeover", key, refusal, *advise_option("take_ownership")))
+        assessment.add(Caveat.blocker("takeover", key, refusal, *advise_option("take_ownership"), clause=NOT_ADOPTED))
         return False
     if update.conflicts:
-        refusal = f"Server-side apply fails on fields that others have set: {_list_conflicts(update.conflicts)}."
+        conflicts = "Server-side apply fails on fields that others have set", f": {_list_conflicts(update.conflicts)}."
         is_certain = not tool.is_helm or bool(tool.is_server_side) or get_helm_release(live) in tool.releases
         advice = advise_option("force_conflicts" if is_certain else "tool")
-        assessment.add(Caveat.about("takeover", key, refusal, *advice, is_certain=is_certain))
+        assessment.add(Caveat.about("takeover", key, *conflicts, *advice, is_certain=is_certain))
         return False
     if update.possible_conflicts:
         fields = _list_conflicts(update.possible_conflicts)
@@ -92,12 +92,9 @@ def judge_tool_limits(assessment: Assessment, release: Release, tool: Tool) -> I
         yield Caveat.not_checked("hidden-secrets", "Secrets (Helm hid them)")
     if tool.is_helm:
         if tool.force_conflicts and not tool.is_server_side:
-            cause = (
-                "Helm applies this release client-side, and then refuses to force conflicts. With --server-side=true, "
-            )
-            yield Caveat.blocker(
-                "force-conflicts", ("Secret", "", "sh.helm.release"), cause, instruct("tool", "helm4"), "."
-            )
+            cause = "Helm applies this release client-side, and then refuses to force conflicts."
+            advice = " With --server-side=true, ", instruct("tool", "helm4"), "."
+            yield Caveat.blocker("force-conflicts", ("Secret", "", "sh.helm.release"), cause, *advice)
         yield from _judge_helm_record(release, tool)
         yield from judge_removed_resources(assessment)
         for key in release.marks.get("repeated", ()):
@@ -117,9 +114,9 @@ def _judge_kubectl(
     """Yield what `kubectl apply` would refuse. Unless `is_certain`, another tool may be used."""
     state = assessment.run.before
     for key in release.marks.get("oversized", ()) if is_client_side else ():
-        cause = "It is too large for kubectl's last-applied annotation, and needs "
+        cause = "It is too large for kubectl's last-applied annotation"
         option = Mention("tool", "kubectl-server-side")
-        yield Caveat.about("oversized-object", key, cause, option, ".", is_certain=is_certain)
+        yield Caveat.about("oversized-object", key, cause, ", and needs ", option, ".", is_certain=is_certain)
     if is_certain:
         yield from _judge_namespace_flag(release)
     for key in release.marks.get("late", ()):
@@ -175,7 +172,7 @@ def _judge_unknown_fields(assessment: Assessment, release: Release, tool: Tool, 
             "unknown-field", f"{lead}Helm only warns about the {fields}, which has no effect.", subject=key
         )
     elif is_invalid and tool.is_strict:
-        yield Caveat.blocker("unknown-field", key, f"The API server refuses it: {fields}.")
+        yield Caveat.blocker("unknown-field", key, "The API server refuses it", f": {fields}.")
     elif is_invalid:
         yield Caveat.about("unknown-field", key, f"Some tools fail on the {fields}. ", instruct("tool"), ".")
     else:
@@ -188,9 +185,10 @@ def _judge_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> 
         return
     live = assessment.run.before.cluster.get(*key)
     ownership = tool.find_ownership(msgspec.to_builtins(live))[1] if live else None
-    cause = f"Server-side apply refuses its duplicate entries: {repeated}."
+    clause = "Server-side apply refuses its duplicate entries"
+    cause = f"{clause}: {repeated}."
     if ownership.is_server_side if ownership else tool.name and tool.may_be_server_side:
-        yield Caveat.blocker("duplicate-entries", key, cause)
+        yield Caveat.blocker("duplicate-entries", key, cause, clause=clause)
     elif tool.may_be_server_side and not ownership:
         yield Caveat.about("duplicate-entries", key, f"{cause} Helm 4 uses it, unlike Helm 3. ", instruct("tool"), ".")
     elif live and key in assessment.required:

@@ -31,6 +31,7 @@ HelmRelease: TypeAlias = tuple[str, str]
 _NAME, _NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
 _INSTANCE, _MANAGED_BY = "app.kubernetes.io/instance", "app.kubernetes.io/managed-by"
 _KUBECTL = ("kubectl", "kubectl-client-side-apply", "kubectl-last-applied")
+NOT_ADOPTED = "Helm does not take it over"
 _SERVER_SIDE_TOOLS = ("helm4", "kubectl-server-side")
 _GITOPS_GROUPS = ("argoproj.io/", "kustomize.toolkit.fluxcd.io/")
 
@@ -143,7 +144,7 @@ class Tool:
         if not self.is_helm or self.take_ownership or owner in self.releases:
             return ""
         holder = f"the Helm release {'/'.join(owner)}" if owner else "no Helm release"
-        return f"Helm does not take it over: it exists, and belongs to {holder}."
+        return f"{NOT_ADOPTED}: it exists, and belongs to {holder}."
 
 
 def _select_helm(managers: list[Manager]) -> list[Manager]:

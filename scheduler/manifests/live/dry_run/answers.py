@@ -32,7 +32,7 @@ from scheduler.manifests.reading import Progress
 from scheduler.what_if.question import Question, ServerAnswer
 from scheduler.what_if.releases.merge import Ownership, merge_object
 from scheduler.what_if.releases.references import list_config_keys
-from scheduler.what_if.releases.tools import HelmRelease, Tool, infer_tool
+from scheduler.what_if.releases.tools import NOT_ADOPTED, HelmRelease, Tool, infer_tool
 
 _SIMULATED_CODES = (RejectionCode.QUOTA_EXCEEDED, RejectionCode.QUOTA_NEEDS_RESOURCES)
 _NAMED_BY_PODS = {
@@ -134,7 +134,7 @@ class _DryRun:
         elif not live.is_accepted:
             return ServerAnswer(key, doubt=f"The API server does not show it: {live.message}.")
         elif refusal := self._tool.check_adoption(msgspec.convert(live.body, Opaque)):
-            return ServerAnswer(key, refusal=refusal, option="take_ownership")
+            return ServerAnswer(key, refusal=refusal, option="take_ownership", clause=NOT_ADOPTED)
         else:
             reply = self._update(f"{path}/{quote(key[2], safe='')}", live.body, sent, self._deployed.get(key))
         present = live.body if live and live.is_accepted else {}
@@ -177,14 +177,15 @@ class _DryRun:
                 {("Role", role), ("ClusterRole", role)}
             ):
                 return ServerAnswer(key, unchecked="bindings of roles that the release has yet to create")
-            refusal = f"The API server refuses it: {reply.message}."
+            option = "force_conflicts" if reply.is_conflict else ""
+            answer = ServerAnswer.quote(key, "The API server refuses it", reply.message, option)
             if (
                 self._tool.is_helm
                 and self._tool.is_server_side is None
                 and (reply.is_conflict or reply.has_unknown_field)
             ):
-                return ServerAnswer(key, doubt=refusal, option="tool")
-            return ServerAnswer(key, refusal=refusal, option="force_conflicts" if reply.is_conflict else "")
+                return ServerAnswer(key, doubt=answer.refusal, option="tool")
+            return answer
         spec = read_field(reply.body.get("spec"), Manifest, {})
         if not get_kind(key[0]).is_workload:
             return ServerAnswer(key, keys=list_config_keys(reply.body) if key[0] in ("ConfigMap", "Secret") else None)
@@ -222,8 +223,8 @@ class _DryRun:
         if reply.is_inconclusive:
             return ServerAnswer(key, doubt=f"The API server did not try its pod: {reply.message}.")
         if not reply.is_accepted:
-            return self._excuse_pod(key, reply) or ServerAnswer(
-                key, refusal=f"The API server refuses its pods: {reply.message}."
+            return self._excuse_pod(key, reply) or ServerAnswer.quote(
+                key, "The API server refuses its pods", reply.message
             )
         try:
             expected = admit("Pod", pod, build_admission_context(self._state))

@@ -6,6 +6,7 @@ from http import HTTPStatus
 from urllib.parse import quote
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest, read_field
@@ -67,7 +68,7 @@ class Surroundings:
         if not record.objects and not record.is_busy:
             yield ServerAnswer(key, unchecked="Helm's own checks, because its record cannot be read")
         else:
-            yield ServerAnswer(key, refusal=self._check_record(record), is_server_side=record.is_server_side)
+            yield replace(self._check_record(key, record), is_server_side=record.is_server_side)
         for old in record.objects if self._is_whole else ():
             kind, metadata = old["kind"], old["metadata"]
             if not is_kept(old) and self._lacks(kind, metadata["name"]):
@@ -95,14 +96,15 @@ class Surroundings:
             return None
         return ServerAnswer(key, doubt=f"Helm may be unable to record the revision: {reply.message}.")
 
-    def _check_record(self, record: HelmRecord) -> str:
-        """Return why Helm would not upgrade a release with this record, or ""."""
+    def _check_record(self, key: ObjectKey, record: HelmRecord) -> ServerAnswer:
+        """Return whether Helm would upgrade a release with this record."""
         if record.is_busy:
-            return f"The last revision is {record.status}, so Helm refuses another operation."
+            return ServerAnswer(key, f"The last revision is {record.status}, so Helm refuses another operation.")
         for version, kind in sorted({(old["apiVersion"], old["kind"]) for old in record.objects}):
             if not self._client.find_resource(version, kind):
-                return f"Helm cannot read the deployed revision: the API server has no kind {kind} in {version}."
-        return ""
+                detail = f"the API server has no kind {kind} in {version}"
+                return ServerAnswer.quote(key, "Helm cannot read the deployed revision", detail)
+        return ServerAnswer(key)
 
     def _find_configuration(self, key: ObjectKey) -> ServerAnswer:
         reply = self._client.request(f"{build_path('v1', key[1], f'{key[0].lower()}s')}/{quote(key[2], safe='')}")
