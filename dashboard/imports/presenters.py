@@ -4,6 +4,7 @@ from typing import Any
 
 from scheduler.engine.formatting import count
 from scheduler.models import Job
+from scheduler.services.import_jobs import TURN_STAGE, WAITING_STAGE
 
 STEPS = (
     ("Reading", "Read the file"),
@@ -12,6 +13,18 @@ STEPS = (
     ("Adding", "Build the cluster"),
     ("Writing", "Save the cluster"),
 )
+_STEP_OF_STAGE = {
+    **dict.fromkeys(("", WAITING_STAGE, TURN_STAGE, "Waiting for another import to end"), ""),
+    "Checking objects": "Checking",
+    "Checking for sensitive values": "Checking",
+    "Checking which pods to reschedule": "Checking",
+    "Checking names": "Checking",
+    "Anonymising objects": "Anonymising",
+    "Adding objects": "Adding",
+    "Writing events": "Writing",
+    "Writing tables": "Writing",
+}
+"""The stages that any release has stored, except those of reading, which name a file or a resource."""
 
 AT = {
     Job.State.RUNNING: "run",
@@ -26,7 +39,7 @@ def list_steps(job: Job) -> list[dict[str, Any]]:
     `state` is "wait", "run", "done", "fail" or "skip". `percent` is None if the total is unknown.
     """
     planned = _plan_steps(job)
-    at = next((index for index, (word, _) in enumerate(planned) if job.stage.startswith(word)), -1)
+    at = next((index for index, (word, _) in enumerate(planned) if word == _get_step(job)), -1)
     if at > 0 and _is_unread(job):
         at = 0
     complete = job.state == Job.State.DONE and bool(job.result.get("cluster"))
@@ -38,6 +51,11 @@ def list_steps(job: Job) -> list[dict[str, Any]]:
             state = AT.get(Job.State(job.state), "fail")
         steps.append({"label": label, "state": state, **_describe_progress(job, word, state)})
     return steps
+
+
+def _get_step(job: Job) -> str:
+    """Return the key in `STEPS` of the last reported stage, or "" if the job waits."""
+    return _STEP_OF_STAGE.get(job.stage, "Reading")
 
 
 def _plan_steps(job: Job) -> list[tuple[str, str]]:
@@ -57,7 +75,7 @@ def _is_unread(job: Job) -> bool:
 
 def _describe_progress(job: Job, word: str, state: str) -> dict[str, Any]:
     wrong = job.result.get("report", {}).get("fault_count", 0)
-    if job.state == Job.State.CANCELLED and state == "skip" and job.stage.startswith(word):
+    if job.state == Job.State.CANCELLED and state == "skip" and word == _get_step(job):
         return {"note": "stopped here", "percent": None}
     if state != "run":
         return {"note": f"{wrong:,} invalid" if state == "fail" and wrong else "", "percent": None}
@@ -68,4 +86,4 @@ def _describe_progress(job: Job, word: str, state: str) -> dict[str, Any]:
 
 def describe_wait(job: Job) -> str:
     """Return a message about what a queued import job is waiting for, or "" if it has started."""
-    return job.stage if job.stage.startswith("Waiting") else ""
+    return "" if _get_step(job) else job.stage

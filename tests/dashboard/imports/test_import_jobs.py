@@ -4,12 +4,14 @@ import errno
 import os
 import time
 from datetime import timedelta
+from itertools import groupby
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from django.utils import timezone
 
+from dashboard.imports.presenters import list_steps
 from scheduler import store
 from scheduler.manifests.spool import Spool
 from scheduler.models import Cluster, Job, UploadChunk
@@ -38,6 +40,22 @@ def test_state_is_told_step_by_step(browser):
     steps = browser.get(f"/import/{job.pk}/state.json").json()["steps"]
     assert [step["state"] for step in steps] == ["done", "done", "run", "wait"]
     assert (steps[2]["note"], steps[2]["percent"]) == ("50 of 200", 25)
+
+
+def test_every_reported_stage_belongs_to_its_step(browser, monkeypatch):
+    stages = []
+    monkeypatch.setattr(job_files, "write_progress", lambda _, stage, done, total: stages.append(stage))
+    job, _ = post(browser, file=a_file(), anonymise="on", redact="on", reschedule="on")
+    job_run(job.pk)
+    steps = (list_steps(Job(state="running", stage=stage, arguments=job.arguments)) for stage in stages)
+    running = [step["label"] for listed in steps for step in listed if step["state"] == "run"]
+    assert [label for label, _ in groupby(running)] == [
+        "Read the file",
+        "Validate objects",
+        "Anonymise",
+        "Build the cluster",
+        "Save the cluster",
+    ]
 
 
 def test_job_is_done_once(browser):
