@@ -125,6 +125,7 @@ class Task(TypedDict):
     start_ms: float
     ms: float
     resent: bool
+    span: NotRequired[list[int]]  # of a map task for a range of the feasible nodes, half-open
     node: NotRequired[str]  # of a map task for one node
 
 

@@ -123,7 +123,8 @@ def _map(
             raw[name][first : first + done.job.length] = scores
         if cycle.score_errors is not None:
             cycle.score_errors.add(done.cells)
-        recorder.task("map", done.job.label, done.worker, done.started, done.ended, done.resent)
+        span = (first, first + done.job.length) if done.job.task is map_range else None
+        recorder.task("map", done.job.label, done.worker, done.started, done.ended, done.resent, span)
         reporter.mapped(done, first, count, len(jobs))
     return raw
 

@@ -1,7 +1,5 @@
 """Splits a cycle's feasible nodes into ranges, one per map task."""
 
-import re
-
 from django.conf import settings
 
 MAX_TASKS = 200
@@ -35,9 +33,3 @@ def choose_range_size(*, per_node: bool) -> int:
 def format_range(first: int, last: int) -> str:
     """Format a half-open range of node indexes as a task's label, counting from 1."""
     return f"nodes {first + 1}–{last}" if last - first > 1 else f"node {last}"
-
-
-def parse_range(label: str) -> tuple[int, int] | None:
-    """Return the range that `format_range` made this label from, or None for the label of another task."""
-    found = re.fullmatch(r"nodes? (\d+)(?:–(\d+))?", label)
-    return (int(found[1]) - 1, int(found[2] or found[1])) if found else None

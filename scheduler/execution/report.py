@@ -4,10 +4,11 @@ import time
 from collections import OrderedDict
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
-from typing import Literal, TypedDict, cast
+from typing import Literal, NotRequired, TypedDict, cast
 
 import msgspec
 
+from scheduler.compat.task_labels import restore_spans
 from scheduler.execution.redis import Unavailable, client, try_command
 
 TTL_SECONDS = 3600
@@ -27,6 +28,7 @@ class TaskTime(TypedDict):
     start_ms: float
     ms: float
     resent: bool
+    span: NotRequired[list[int]]  # of a map task for a range: its first feasible node, and the one after its last
 
 
 class Report(TypedDict):
@@ -71,6 +73,7 @@ class Recorder:
         started: float,
         ended: float,
         resent: bool = False,
+        span: tuple[int, int] | None = None,
     ) -> None:
         entry: TaskTime = {
             "worker": worker,
@@ -80,6 +83,8 @@ class Recorder:
             "ms": round(max(0.0, ended - started) * 1000, 3),
             "resent": resent,
         }
+        if span:
+            entry["span"] = list(span)
         self.report["tasks"].append(entry)
 
 
@@ -102,7 +107,11 @@ def load_report(cluster_id: int, number: int) -> Report | None:
         packed = cast("bytes | None", client().get(key))
     except Unavailable:
         packed = None
-    return msgspec.json.decode(packed, type=Report) if packed else _recent.get(key)
+    if not packed:
+        return _recent.get(key)
+    report = msgspec.json.decode(packed, type=Report)
+    restore_spans(report["tasks"])
+    return report
 
 
 def mark_in_process(cluster_id: int, numbers: Collection[int]) -> None:

@@ -71,12 +71,13 @@ def read_release(
         raise InvalidRelease([InputProblem(name, 0, limits)])
     signed = {identify_manifest(manifest): compute_digests(manifest, secret) for manifest in objects}
     digests = {format_title(key): one for key, one in signed.items() if one.replaced or get_kind(key[0]).is_workload}
-    unknown_fields = reader.unknown_fields[:20]
+    field_faults = reader.field_faults[:20]
     return Release(
         objects,
         reader.others,
         reader.defaulted,
-        unknown_fields,
+        [f"{title}: {message}" for title, message in field_faults],
+        field_faults=field_faults,
         digests=digests,
         has_chart_comments=reader.has_chart_comments,
         has_crds_directory=reader.has_crds_directory,
@@ -103,7 +104,7 @@ class _ReleaseReader(Reader):
         self._namespace, self._originals = namespace, originals
         self.others: list[Manifest] = []
         self.defaulted: list[str] = []
-        self.unknown_fields: list[str] = []
+        self.field_faults: list[tuple[str, str]] = []
         self.collector = MarkCollector()
         self.has_chart_comments = self.has_crds_directory = self.hides_secrets = False
 
@@ -183,7 +184,7 @@ class _ReleaseReader(Reader):
             if field.meant:
                 self._add_error(entry, str(field), field.path, about(key))
             else:
-                self.unknown_fields.append(f"{format_title(key)}: {field}")
+                self.field_faults.append((format_title(key), str(field)))
         violations = [] if entry.is_wrong else check_template(entry.kind, entry.manifest)
         for violation in explain_type_errors(violations, entry.manifest):
             self._add_error(entry, format_validation_error(violation), violation.path, about(key))

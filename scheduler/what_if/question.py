@@ -5,6 +5,7 @@ from typing import Annotated, Any, Literal, Self, get_args, get_type_hints
 
 import msgspec
 
+from scheduler.compat.stored_questions import parse_unknown_fields
 from scheduler.engine.config.presets import PRESET_NAMES
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels.parser import parse
@@ -116,7 +117,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     title. `marks`: the objects that have each `Mark`. `compressed_bytes`: the size of the manifests with gzip,
     without CRDs. `warnings`: about mistakes that an API server corrects. `restart_policy_errors`: what most versions
     say about the restart policies that were dropped from containers. `hides_secrets`: Helm left Secrets out.
-    `resources`: the custom resources among `others`, as a cluster stores them.
+    `resources`: the custom resources among `others`, as a cluster stores them. `field_faults`: `unknown_fields` as
+    pairs of a title and a message.
     """
 
     objects: list[dict[str, Any]] = []
@@ -136,6 +138,13 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     restart_policy_errors: list[str] = []
     hides_secrets: bool = False
     resources: list[dict[str, Any]] = []
+    field_faults: list[tuple[str, str]] = []
+
+    def list_unknown_fields(self, title: str) -> list[str]:
+        """Return a message for each unknown field of an object. Earlier releases stored only `unknown_fields`."""
+        if not self.field_faults:
+            return parse_unknown_fields(self.unknown_fields, title)
+        return [message for owner, message in self.field_faults if owner == title]
 
 
 class ProfileChoice(msgspec.Struct, frozen=True, omit_defaults=True):

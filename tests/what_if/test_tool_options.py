@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from msgspec.structs import replace
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.field_sets import list_fields
@@ -69,6 +70,13 @@ def test_unknown_field_of_a_new_object_is_judged_by_the_releases_tool(manager, o
     state = load(build_scaled(manager, operation))
     state.settings = set_version(state.settings, version, "")
     assert decide(state, [deployment("web", 2), deployment("new", 1, zzz=1)], tool=tool) == verdict
+
+
+def test_a_question_of_an_earlier_release_keeps_its_unknown_fields():
+    release = read([deployment("web", 1), deployment("new", 1, zzz=1)])
+    for stored in (release, replace(release, field_faults=[])):
+        assert stored.list_unknown_fields("Deployment default/web") == []
+        assert stored.list_unknown_fields("Deployment default/new") == ['unknown field "spec.template.spec.zzz"']
 
 
 @pytest.mark.parametrize(

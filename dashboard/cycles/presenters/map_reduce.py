@@ -13,7 +13,7 @@ from dashboard.cycles.schemas import MapRange, MapReduceView, ScoreColumn, Task,
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.scores import list_draws
 from scheduler.engine.formatting import count
-from scheduler.execution.ranges import parse_range, split_ranges
+from scheduler.execution.ranges import split_ranges
 from scheduler.execution.report import CORE
 from scheduler.selectors.attempts import Attempt
 
@@ -143,7 +143,7 @@ def _is_constant(scores: ScoreMatrix, at: int) -> bool:
 
 def _list_ranges(tasks: list[Task], feasible: int) -> list[MapRange]:
     """Return the ranges of the recorded tasks or, without any, those that a step would use."""
-    workers = {span: task["worker"] for task in tasks if (span := parse_range(task["label"]))}
+    workers = {(span[0], span[1]): task["worker"] for task in tasks if (span := task.get("span"))}
     if sum(last - first for first, last in workers) != feasible:
         workers = dict.fromkeys(split_ranges(feasible), "")
     return [
@@ -192,7 +192,7 @@ def _summarize_execution(made: Attempt, tasks: list[Task], unrecorded: str) -> s
         return "in process"
     if CORE in workers:
         return "partly in process"
-    ranges = [task for task in tasks if parse_range(task["label"])]
+    ranges = [task for task in tasks if "span" in task]
     if len(ranges) == len(made.feasible_names):
         return "one task per node"
     return f"in {count(len(ranges or tasks), 'task')}"
@@ -205,6 +205,6 @@ def _describe_execution(made: Attempt, tasks: list[Task], unrecorded: str) -> st
         return f"{_explain_no_tasks(made, unrecorded)} Dashed tasks are those that a step would send."
     workers = {task["worker"] for task in tasks} - {CORE}
     where = f"on {count(len(workers), 'Celery worker')}" if workers else "in process"
-    lists = sum(parse_range(task["label"]) is None for task in tasks)
+    lists = sum("span" not in task for task in tasks)
     whole = f", including {count(lists, 'task')} for the whole list" if lists else ""
     return f"Map ran as {count(len(tasks), 'task')} {where}{whole}. {made.report.get('note', '')}".strip()

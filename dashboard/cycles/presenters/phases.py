@@ -5,7 +5,6 @@ from scheduler.engine.cycle.phases import PHASES, SCORING_PHASES, UNSCHEDULABLE_
 from scheduler.engine.explain.plugin_names import abbreviate_plugin, describe_plugin
 from scheduler.engine.formatting import count
 from scheduler.engine.plugins.node_resources_fit import NodeResourcesFit
-from scheduler.execution.ranges import parse_range
 from scheduler.selectors.attempts import Attempt
 
 LOST = "this cycle can no longer be recomputed"
@@ -148,7 +147,7 @@ def list_tasks(made: Attempt) -> list[Task]:
 
 
 def _name_node(task: Task, attempt: Attempt) -> Task:
-    first, last = parse_range(task["label"]) or (0, 0)
+    first, last = task.get("span", (0, 0))
     names = attempt.feasible_names[first:last]
     return {**task, "node": names[0]} if last - first == 1 and names else task
 

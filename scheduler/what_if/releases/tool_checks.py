@@ -161,16 +161,15 @@ def _judge_exported(assessment: Assessment, release: Release, tool: Tool) -> Ite
 def _judge_unknown_fields(assessment: Assessment, release: Release, tool: Tool, manifest: Manifest) -> Iterator[Caveat]:
     """Yield the fields that Podium does not know. A newer API server or CRD may know them."""
     key = identify_manifest(manifest)
-    lead, answer = f"{format_title(key)}: ", release.server_answers.get(format_title(key), ServerAnswer(key))
-    fields = list_some(text.removeprefix(lead) for text in release.unknown_fields if text.startswith(lead))
+    answer = release.server_answers.get(format_title(key), ServerAnswer(key))
+    fields = list_some(release.list_unknown_fields(format_title(key)))
     if not fields or answer.refusal or answer.option:
         return
     minor = parse_version(assessment.run.before.settings.kube_version or DEFAULT_VERSION)[0]
     is_invalid = is_built_in(manifest["apiVersion"]) and minor <= _FIELDS_MINOR and key not in assessment.server_judged
     if answer.drops_fields or (is_invalid and tool.is_strict is False):
-        yield Caveat.assumption(
-            "unknown-field", f"{lead}Helm only warns about the {fields}, which has no effect.", subject=key
-        )
+        warning = f"Helm only warns about the {fields}, which has no effect."
+        yield Caveat.assumption("unknown-field", warning).attribute(key)
     elif is_invalid and tool.is_strict:
         yield Caveat.blocker("unknown-field", key, "The API server refuses it", f": {fields}.")
     elif is_invalid:
