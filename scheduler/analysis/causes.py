@@ -3,7 +3,6 @@
 All sentences have names in backticks.
 """
 
-import re
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -12,7 +11,7 @@ from typing import Any, Literal, Self, TypeAlias
 
 from scheduler.analysis.cause_codes import CauseType, SearchRole, Trait, get_cause_type
 from scheduler.analysis.kubectl_context import add_context
-from scheduler.engine.formatting import capitalize, strip_markup
+from scheduler.engine.formatting import capitalize, join_sentences, strip_markup
 from scheduler.engine.framework.fixes.change import Clone, Delete, Fix, Patch
 from scheduler.engine.framework.parties import name_object
 from scheduler.engine.objects import ObjectKey
@@ -22,7 +21,6 @@ Source: TypeAlias = Literal["reported", "simulated"]
 """Where a statement comes from: the cluster's objects and Events, or Podium's simulation and reasoning."""
 RiskLevel: TypeAlias = Literal["low", "medium", "high", "destructive"]
 NO_SUBJECT: ObjectKey = ("", "", "")
-_JOINT = re.compile(r"(?:[.:]|, so)(?:[ .]+|$)")
 _WAIT = "Wait: the input does not show that this is stuck. Diagnose again in a few minutes."
 
 
@@ -145,6 +143,7 @@ class RootCause:
     `origin` is the object that the causes of several subjects go back to. They share a finding too.
     `obstacle` is equal for the conflicts of unequal pods that the same thing keeps off the same nodes.
     `recheck` says what is left of the cause in the state after a fix, or returns "". By default it is traced again.
+    `predicate` follows the subject's name in the title. Pass it instead of `title` for a workload or a node.
     """
 
     text: str
@@ -163,8 +162,16 @@ class RootCause:
     origin: ObjectKey | None = None
     obstacle: tuple[Hashable, ...] | None = None
     recheck: Callable[[SimulationState], str] | None = field(default=None, compare=False, repr=False)
+    predicate: str = field(default="", compare=False)
+    _split: tuple[str, str, str] = field(default=("", "", ""), compare=False, repr=False)  # title, text, and the rest
 
     def __post_init__(self) -> None:
+        if self.predicate:
+            title = f"{format_key(self.subject)} {self.predicate}"
+            if not self.title:
+                object.__setattr__(self, "title", title)
+            elif self.title != title:  # the title or the subject was replaced
+                object.__setattr__(self, "predicate", "")
         if self.type.search is SearchRole.NEVER:
             object.__setattr__(self, "allows_search", False)
 
@@ -187,9 +194,25 @@ class RootCause:
     @property
     def detail(self) -> str:
         """What to say below the title: the text without it or, if that leaves nothing, the link before."""
-        if not self.text.startswith(self.title) or not (joint := _JOINT.match(self.text, len(self.title))):
-            return self.text
-        return capitalize(self.text[joint.end() :]) or (self.path[-1].text if self.path else "")
+        return self._rest or (self.path[-1].text if self.path else "")
+
+    @property
+    def _rest(self) -> str:
+        if self._split[:2] == (self.title, self.text):
+            return self._split[2]
+        return "" if self.text == f"{self.title}." else self.text
+
+    def replace_predicate(self, predicate: str) -> Self:
+        return replace(self, title="", predicate=predicate)
+
+    def expand_title(self, rest: str = "", joint: str = ". ") -> Self:
+        """Return the cause with a text that is its title and then `rest`, which is also its detail."""
+        text = f"{self.title}{joint}{rest}" if rest.strip(".") else f"{self.title}."
+        return replace(self, text=text, _split=(self.title, text, capitalize(rest.strip(".") and rest)))
+
+    def extend_text(self, *sentences: str) -> Self:
+        text = join_sentences(self.text, *sentences)
+        return replace(self, text=text, _split=(self.title, text, join_sentences(self._rest, *sentences)))
 
     @property
     def next_step(self) -> str:
@@ -226,5 +249,4 @@ class RootCause:
 
 def build_note(code: str, key: ObjectKey, predicate: str, text: str, advice: str, variant: str = "") -> RootCause:
     """Return a cause that is no problem. Its title is the object's name and `predicate`."""
-    title = f"{format_key(key)} {predicate}"
-    return RootCause(text, advice, code=code, subject=key, title=title, progress=Progress.NOTE, variant=variant)
+    return RootCause(text, advice, code=code, subject=key, predicate=predicate, progress=Progress.NOTE, variant=variant)

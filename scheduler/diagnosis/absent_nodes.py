@@ -17,12 +17,14 @@ def trace_absent_nodes(evidence: Evidence, pod: Pod, failure: Report) -> RootCau
     details = join_sentences(reading.preemption and f"Preemption: {reading.preemption}", *reading.limits)
     is_alone = owner not in evidence.workloads or len(evidence.workloads[owner].pending) == 1
     pods = f"Pod `{pod.key}`" if is_alone else f"Pods of {format_key(owner)}"
+    predicate = "cannot be scheduled, and the input has no nodes"
     return RootCause(
         join_sentences(reading.cause, reading.meaning),
         NEXT_STEP,
         code="nodes-absent",
         subject=owner,
-        title=f"{pods} cannot be scheduled, and the input has no nodes",
+        title=f"{pods} {predicate}",
+        predicate=predicate,
         path=(Link(join_sentences("Only the scheduler's message was read.", details)),),
         since_us=get_created_us(pod),
         variant=reading.cause,

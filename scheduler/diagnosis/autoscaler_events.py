@@ -219,6 +219,5 @@ def _trace_limit(evidence: Evidence, pod: Pod, pool: NodePool, cause: RootCause)
     if not (limits := [limit for limit in usage if limit.remaining < needed[limit.resource]]):
         return None
     text = f"In {format_key(cause.subject)}, {join_words(list(map(describe_limit, limits)))}."
-    title = f"{format_key(cause.subject)} {summarize_limit(limits[0])}"
     remedies = tuple(convert_pool_fix(state, pod, fix) for fix in suggest_higher_limits(state, pool, needed))
-    return replace(cause, text=text, title=title, remedies=remedies)
+    return replace(cause, text=text, remedies=remedies).replace_predicate(summarize_limit(limits[0]))

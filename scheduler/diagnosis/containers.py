@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
+from scheduler.analysis.causes import Link, Progress, Remedy, RootCause
 from scheduler.analysis.evidence import (
     OPERATION_US,
     REACTION_US,
@@ -143,9 +143,9 @@ def _trace_sidecar(evidence: Evidence, pod: Pod) -> RootCause | None:
         return None
     owner, running = evidence.find_owner(pod), list_names(sorted(states.keys() - ended.keys()))
     text = f"In pod `{pod.key}`, {list_names(ended)} has finished, but {running} still runs."
-    cause = RootCause(text, code="sidecar", subject=owner, title=f"{format_key(owner)} does not finish")
+    cause = RootCause(text, code="sidecar", subject=owner, predicate="does not finish")
     if any(evidence.is_recent(at_us, OPERATION_US) for at_us in ended.values()):
-        return replace(cause, title=f"{format_key(owner)} is finishing", progress=Progress.WAITING)
+        return replace(cause, progress=Progress.WAITING).replace_predicate("is finishing")
     advice = "Check whether that is a sidecar: only an init container with restartPolicy Always stops with the others."
     return replace(cause, advice=advice)
 
@@ -161,8 +161,8 @@ def _trace_readiness_gates(evidence: Evidence, pod: Pod, since_us: int | None) -
     path = [Link(describe_report(pod, ready), subject=get_key("Pod", pod))]
     path += [Link(f"Its condition `{gate.type}` is {gate.status}: {quote(gate)}") for gate in gates]
     advice = "Check the controller that sets this condition, such as a load balancer's, and its health check."
-    title = f"{format_key(owner)} waits for a readiness gate"
-    return RootCause(path[-1].text, advice, code="readiness-gate", subject=owner, title=title, path=tuple(path[:-1]))
+    cause = RootCause(path[-1].text, advice, code="readiness-gate", subject=owner, path=tuple(path[:-1]))
+    return cause.replace_predicate("waits for a readiness gate")
 
 
 def _trace_silence(evidence: Evidence, pod: Pod, events: list[Report], since_us: int | None) -> RootCause:
@@ -172,42 +172,32 @@ def _trace_silence(evidence: Evidence, pod: Pod, events: list[Report], since_us:
     pulling = next((event for event in events if event.reason == "Pulling"), None) if is_pending(pod) else None
     if evidence.is_recent(since_us, OPERATION_US if pulling else STARTUP_US):
         text = f"Pod `{pod.key}` has been starting on `{pod.node_name}`{age}, and reports no lasting failure."
-        title = f"{format_key(owner)} is starting"
-        return replace(cause, text=text, title=title, progress=Progress.WAITING)
+        return replace(cause, text=text, progress=Progress.WAITING).replace_predicate("is starting")
     status = pod.status or PodStatus()
     if not is_pending(pod):
         ready = find_condition(pod, "Ready")
         text = f"Pod `{pod.key}` is running, but not ready" + (f": {quote(ready)}" if ready and ready.reason else ".")
         advice = f"Its readiness or startup probe probably fails. Read its log: {format_log_command(pod)}"
-        return replace(
-            cause,
-            text=text,
-            advice=advice,
-            title=f"{format_key(owner)} is not ready",
-            since_us=ready.at_us if ready else None,
-        )
+        cause = cause.replace_predicate("is not ready")
+        return replace(cause, text=text, advice=advice, since_us=ready.at_us if ready else None)
     waiting = {report.container for report in list_waiting_containers(pod)}
     for init in status.init_container_statuses or ():
         if init.name not in waiting and isinstance(init.state, ContainerState) and not init.state.terminated:
             text = f"Init container `{init.name}` of pod `{pod.key}` has not finished{age}."
             remedy = Remedy("Read its log to see what it waits for", commands=(format_log_command(pod, init.name),))
-            title = f"{format_key(owner)} waits for an init container"
-            return replace(cause, text=text, code="init", title=title, remedies=(remedy,), progress=Progress.STUCK)
+            cause = cause.replace_predicate("waits for an init container")
+            return replace(cause, text=text, code="init", remedies=(remedy,), progress=Progress.STUCK)
     if not status.start_time and not list_statuses(pod):
         text = f"The kubelet on `{pod.node_name}` has not reported on pod `{pod.key}`{age}."
         subject, advice = (
             ("Node", "", pod.node_name),
             "Check that the kubelet runs, and that it reaches the API server.",
         )
-        return replace(
-            cause, text=text, advice=advice, subject=subject, title=f"{format_key(subject)} does not start pods"
-        )
+        return replace(cause, text=text, advice=advice, subject=subject).replace_predicate("does not start pods")
     last = f" Its last Event is {quote(pulling)}" if pulling else " No Event says why; Events expire after an hour."
     text = f"Pod `{pod.key}` has not started on `{pod.node_name}`{age}.{last}"
     advice = "Look in the kubelet's log for this pod: volumes, the pod network and image pulls come before containers."
-    return replace(
-        cause, text=text, advice=advice, title=f"{format_key(owner)} does not start", remedies=(build_retry(pod),)
-    )
+    return replace(cause, text=text, advice=advice, remedies=(build_retry(pod),)).replace_predicate("does not start")
 
 
 def _attribute_to_image(evidence: Evidence, pod: Pod, report: Report, cause: RootCause) -> RootCause:
@@ -234,7 +224,5 @@ def trace_pod_resize(evidence: Evidence, pod: Pod) -> RootCause | None:
     is_young = pending.reason == "Deferred" and evidence.is_recent(pending.at_us, REACTION_US)
     text = f"The kubelet on `{pod.node_name}` has not resized it, and reports {quote(pending)}"
     known, progress = classify_event("ResizeDeferred"), Progress.WAITING if is_young else Progress.STUCK
-    title = f"{format_key(key)} {known.summary}"
-    return RootCause(
-        text, known.advice, code="pod-resize", subject=key, title=title, progress=progress, since_us=pending.at_us
-    )
+    cause = RootCause(text, known.advice, code="pod-resize", subject=key, progress=progress, since_us=pending.at_us)
+    return cause.replace_predicate(known.summary)

@@ -82,9 +82,11 @@ def trace_missing(
     if obstacle and obstacle.code == "suspended":
         return trace_suspension(evidence, summary)
     if obstacle and obstacle.code == "invalid":
-        title, text = f"{format_key(summary.key)} is invalid", f"{obstacle.message.removesuffix('.')}."
+        predicate, text = "is invalid", f"{obstacle.message.removesuffix('.')}."
         advice = "`podium plan` lists every error in its manifest."
-        return RootCause(text, advice, code="pods-missing", subject=summary.key, title=title, source="simulated")
+        return RootCause(
+            text, advice, code="pods-missing", subject=summary.key, predicate=predicate, source="simulated"
+        )
     if taken := _trace_taken_name(evidence, summary) or _trace_reused_name(evidence, summary):
         return taken
     if (namesake := _find_leaving_namesake(evidence, summary)) and (cause := evidence.follow(get_key("Pod", namesake))):
@@ -101,14 +103,8 @@ def trace_missing(
         edits = (Patch(summary.key, (Put(("spec", "paused"), False),)),) if summary.key[0] == "Deployment" else ()
         remedy = Remedy("Resume it", commands=(format_resume(evidence, summary.key),), edits=edits)
         remedy = redirect_to_generator(evidence.state, remedy, summary.key)
-        title = f"{format_key(summary.key)} is paused"
-        return RootCause(
-            f"{title}, so it creates no new ReplicaSet.",
-            code="paused",
-            subject=summary.key,
-            title=title,
-            remedies=(remedy,),
-        )
+        paused = RootCause("", code="paused", subject=summary.key, predicate="is paused", remedies=(remedy,))
+        return paused.expand_title("it creates no new ReplicaSet.", ", so ")
     ended = (pod for pod in evidence.inactive.get(summary.key, ())[::-1] if pod.is_terminating or has_failed(pod))
     latest = evidence.follow_problem(get_key("Pod", pod) for pod in islice(ended, 3))
     traced = latest or trace_holders(evidence, summary.key) or trace_inaction(evidence, summary)
@@ -117,11 +113,11 @@ def trace_missing(
     return _trace_slow_start(evidence, summary) or _trace_job_backoff(evidence, summary)
 
 
-def _build_wait(summary: WorkloadSummary, title: str, text: str) -> RootCause:
+def _build_wait(summary: WorkloadSummary, predicate: str, text: str) -> RootCause:
     """Return the cause of pods that a simulated controller will create later."""
     return RootCause(
-        text, code="pods-missing", subject=summary.key, title=title, source="simulated", progress=Progress.WAITING
-    )
+        text, code="pods-missing", subject=summary.key, source="simulated", progress=Progress.WAITING
+    ).replace_predicate(predicate)
 
 
 def _trace_job_backoff(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
@@ -131,7 +127,7 @@ def _trace_job_backoff(evidence: Evidence, summary: WorkloadSummary) -> RootCaus
             continue
         if wait_us := measure_creation_delay(evidence.state, job):
             text = f"{format_key(key)} has lost a pod, and creates no other for {age(max(wait_us, SECOND_US))}."
-            return _build_wait(summary, f"{format_key(key)} is backing off", text)
+            return replace(_build_wait(summary, "is backing off", text), title=f"{format_key(key)} is backing off")
     return None
 
 
@@ -144,7 +140,7 @@ def _trace_slow_start(evidence: Evidence, summary: WorkloadSummary) -> RootCause
         if summary.pods and workload.spec.min_ready_seconds and state.work.reconciles.get_due_us(key) is not None:
             wait = age(workload.spec.min_ready_seconds * SECOND_US)
             text = f"{format_key(key)} creates each pod once the one before has been ready for {wait}"
-            return _build_wait(summary, f"{format_key(summary.key)} is starting its pods", f"{text} (minReadySeconds).")
+            return _build_wait(summary, "is starting its pods", f"{text} (minReadySeconds).")
     return None
 
 
@@ -173,7 +169,7 @@ def _trace_reused_name(evidence: Evidence, summary: WorkloadSummary) -> RootCaus
         f"It has ended ({reason}), and the CloneSet reuses claims, so its replacement needs its name.",
         code="name-taken",
         subject=subject,
-        title=f"{format_key(subject)} is in the way of {format_key(summary.key)}",
+        predicate=f"is in the way of {format_key(summary.key)}",
         remedies=(build_pod_deletion(pod, "so that the CloneSet can replace it"),),
     )
 
@@ -217,8 +213,8 @@ def _describe_taken_name(key: ObjectKey, workload: Workload, pod: Pod) -> RootCa
         remedies.insert(
             0, Remedy("Restore the pod's labels, so that it is adopted again", "medium", (risk,), (command,))
         )
-    title = f"{format_key(subject)} is in the way of {format_key(key)}"
-    return RootCause(text, code="name-taken", subject=subject, title=title, path=(link,), remedies=tuple(remedies))
+    cause = RootCause(text, code="name-taken", subject=subject, path=(link,), remedies=tuple(remedies))
+    return cause.replace_predicate(f"is in the way of {format_key(key)}")
 
 
 def _advise_on_refusal(evidence: Evidence, key: ObjectKey, message: str) -> str:
@@ -278,21 +274,18 @@ def trace_rejection(
         advice = _UNREACHABLE_WEBHOOK
     predicate = "does not exist" if party.role == "missing" else "refuses pods"
     predicate = "is exhausted" if rejection.code is RejectionCode.QUOTA_EXCEEDED else predicate
-    text = " ".join(other.text for other in (party, *(other for other in parties if other not in named)))
     members = summary.members if (summary := evidence.workloads.get(key)) else {}
     remedies = suggest_higher_quota(evidence.state, key, members, str(rejection), pods)
-    title, advice = f"{format_key(party.key)} {predicate}", "" if remedies else advice
-    return RootCause(
-        text, advice, code="refused", subject=party.key, title=title, source=link.source, path=path, remedies=remedies
-    )
+    cause = RootCause(party.text, "" if remedies else advice, code="refused", subject=party.key, predicate=predicate)
+    cause = replace(cause, source=link.source, path=path, remedies=remedies)
+    return cause.extend_text(*(other.text for other in parties if other not in named))
 
 
 def _trace_omitted(key: ObjectKey, omitted: ObjectKey) -> RootCause:
     """Return the cause for a simulated refusal that a real cluster need not share."""
-    kind = omitted[0]
-    title, advice = f"{format_key(omitted)} is not in the input", f"Add the {kind} objects to the input."
-    text = f"{title}. If the cluster lacks it too, it refuses the pods of {format_key(key)}."
-    return RootCause(text, advice, code="refused", subject=omitted, title=title, source="simulated")
+    advice = f"Add the {omitted[0]} objects to the input."
+    cause = RootCause("", advice, code="refused", subject=omitted, predicate="is not in the input", source="simulated")
+    return cause.expand_title(f"If the cluster lacks it too, it refuses the pods of {format_key(key)}.")
 
 
 def _trace_service(evidence: Evidence, party: Party) -> RootCause | None:
@@ -361,14 +354,14 @@ def trace_scaled_down(summary: WorkloadSummary, state: SimulationState | None = 
     """Return the cause for whatever needs this workload, if it is scaled to zero."""
     if summary.desired or summary.pods or summary.key[0] not in SERVING_KINDS:
         return None
-    title = f"{format_key(summary.key)} is scaled to zero"
     remedy = Remedy("Scale it up", commands=(format_kubectl("scale", summary.key, "--replicas=1"),))
     composite = split_by_subset(summary)
     if composite and all(subset.replicas is not None for subset in composite.owner.subsets):
         remedy = Remedy("Scale it up, to a total that the replicas of its subsets add up to")
     if state is not None:
         remedy = redirect_to_generator(state, remedy, summary.key)
-    return RootCause(f"{title}.", code="scaled-to-zero", subject=summary.key, title=title, remedies=(remedy,))
+    cause = RootCause("", code="scaled-to-zero", subject=summary.key, predicate="is scaled to zero", remedies=(remedy,))
+    return cause.expand_title()
 
 
 def _is_starting_in_simulation(evidence: Evidence, summary: WorkloadSummary) -> bool:
@@ -393,16 +386,14 @@ def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause
     """Describe replicas that are missing for no visible reason: they are on their way if the workload is young."""
     subject, has_pods = format_key(summary.key), bool(evidence.state.pods)
     text = f"{subject} has {len(summary.pods) + summary.omitted} of its {count(summary.desired, 'pod')}"
-    cause = RootCause(f"{text}.", code="pods-missing", subject=summary.key, title=f"{subject} lacks pods")
+    cause = RootCause(f"{text}.", code="pods-missing", subject=summary.key, predicate="lacks pods")
     newest_us = max(filter(None, map(get_created_us, (*summary.members.values(), *summary.pods))), default=None)
     is_real = any(member.metadata.generation for member in summary.members.values())
     if _is_starting_in_simulation(evidence, summary):
         return replace(cause, text=f"{text}, and starts them in order.", advice=_RUN_ADVICE, progress=Progress.WAITING)
     is_edited = evidence.provenance and (summary.key, cause.code) not in evidence.provenance.symptoms
     if (is_edited or not is_real) and _is_controller_due(evidence, summary):
-        wait = _build_wait(
-            summary, f"{subject} waits for its controller", f"{text}, and its controller is about to run."
-        )
+        wait = _build_wait(summary, "waits for its controller", f"{text}, and its controller is about to run.")
         return replace(wait, advice=_RUN_ADVICE, variant=CONTROLLER_DUE)
     if is_edited:
         return replace(cause, advice=_RUN_ADVICE, progress=Progress.UNEXPLAINED)
@@ -438,15 +429,14 @@ def trace_failed_job(evidence: Evidence, summary: WorkloadSummary) -> RootCause 
     again = "A failed Job is not retried, even once the cause is gone."
     if pods and (cause := evidence.follow(get_key("Pod", pods[-1]))):
         return replace(cause, advice=f"{cause.advice} {again}".strip(), since_us=failed.at_us).prepend(link)
-    title = f"{format_key(key)} has failed"
     return RootCause(
-        link.text,
+        "",
         f"No failed pod of it is in the input. {again}",
         code="job-failed",
         subject=key,
-        title=title,
+        predicate="has failed",
         since_us=failed.at_us,
-    )
+    ).expand_title(quote(failed), ": ")
 
 
 def trace_unreported(summary: WorkloadSummary) -> RootCause | None:
@@ -464,13 +454,12 @@ def trace_unreported(summary: WorkloadSummary) -> RootCause | None:
     subject = format_key(summary.key)
     omitted_kind = "pods" if summary.omitted_kind in ("", "Pod") else f"{summary.omitted_kind} objects"
     text = f"{subject} reports {ready} of {count(total, 'replica')} ready, but its {omitted_kind} are not in the input."
-    title = f"{subject} lacks ready replicas"
     return RootCause(
         text,
         f"Add its {omitted_kind} to the input.",
         code="pods-missing",
         subject=summary.key,
-        title=title,
+        predicate="lacks ready replicas",
         progress=Progress.UNEXPLAINED,
     )
 
@@ -484,8 +473,8 @@ def trace_cron_job(evidence: Evidence, summary: WorkloadSummary) -> RootCause | 
             continue
         if (known := classify_event(event.reason)).meaning is Meaning.FAULT:
             subject = format_key(summary.key)
-            text, title = f"{subject} reports {quote(event)}", f"{subject} {known.summary}"
+            text, predicate = f"{subject} reports {quote(event)}", known.summary
             return RootCause(
-                text, known.advice, code="cron-job", subject=summary.key, title=title, since_us=event.at_us
+                text, known.advice, code="cron-job", subject=summary.key, predicate=predicate, since_us=event.at_us
             )
     return None

@@ -100,7 +100,7 @@ def _list_references(evidence: Evidence, value: Opaque) -> Iterator[ObjectKey]:
 
 
 def _trace_status(evidence: Evidence, key: ObjectKey, value: Opaque) -> RootCause | None:
-    conditions, phase, subject = list_conditions(value), _read_phase(value), format_key(key)
+    conditions, phase = list_conditions(value), _read_phase(value)
     stage, true = phase.type if phase else "", {found.type for found in conditions if found.status == "True"}
     is_service = any(found.type in ("Ready", "Available") for found in conditions)
     if not is_service and (stage in _FINISHED or true.intersection(_FINISHED)):
@@ -111,13 +111,11 @@ def _trace_status(evidence: Evidence, key: ObjectKey, value: Opaque) -> RootCaus
     cause = RootCause("", advice, code="custom-resource", subject=key, since_us=since_us)
     spec = read_field(value.spec, dict[str, Any], {})
     if stage in _HELD or spec.get("paused") is True or spec.get("suspend") is True or spec.get("active") is False:
-        title = f"{subject} is paused or suspended"
-        return replace(
-            cause, text=f"{title}.", title=title, advice="Check whether it should run.", progress=Progress.NOTE
-        )
+        cause = cause.replace_predicate("is paused or suspended").expand_title()
+        return replace(cause, advice="Check whether it should run.", progress=Progress.NOTE)
     if stage in _BROKEN and not is_service and since_us and not evidence.is_recent(since_us, _DAY_US):
-        title = f"{subject} is {stage}"  # a run that ended long ago, such as a Workflow
-        return replace(cause, text=f"{title}{evidence.describe_age(since_us)}.", title=title, progress=Progress.NOTE)
+        cause = cause.replace_predicate(f"is {stage}")  # a run that ended long ago, such as a Workflow
+        return replace(cause, text=f"{cause.title}{evidence.describe_age(since_us)}.", progress=Progress.NOTE)
     failing = [found for found in conditions if _is_failing(found)]
     if stage in _RUNNING:  # a gang keeps the condition of its last failed attempt
         failing = [found for found in failing if found.type != "Unschedulable"]
@@ -125,25 +123,22 @@ def _trace_status(evidence: Evidence, key: ObjectKey, value: Opaque) -> RootCaus
     if failing:
         return _quote_condition(evidence, cause, failing, events)
     if phase and (stage in _WAITING or stage in _BROKEN):
-        text = f"{subject} is {stage}" + (f": {quote(phase)}" if phase.reason or phase.message else ".")
-        cause = replace(cause, title=f"{subject} is {stage}")
+        cause = cause.replace_predicate(f"is {stage}").expand_title(quote(phase), ": ")
         has_reason = bool(events or phase.message or stage in _BROKEN)
     elif missing := _describe_missing_replicas(evidence, key, value):
-        text, has_reason = missing, bool(events)
-        cause = replace(cause, title=f"{subject} lacks ready replicas")
+        cause, has_reason = replace(cause, text=missing).replace_predicate("lacks ready replicas"), bool(events)
     elif events and not true and stage not in _RUNNING:
-        return replace(
-            cause, text=f"{subject} reports {quote(events[0])}", title=f"{subject} reports {events[0].reason}"
-        )
+        message = quote(replace(events[0], reason=""))
+        return cause.replace_predicate(f"reports {events[0].reason}").expand_title(message, ": ")
     else:
         return None
     if has_reason:
-        path = (Link(text, subject=key),) if events else ()
-        return replace(cause, text=f"It reports {quote(events[0])}" if events else text, path=path)
+        path = (Link(cause.text, subject=key),)
+        return replace(cause, text=f"It reports {quote(events[0])}", path=path) if events else cause
     if evidence.is_recent(cause.since_us, STARTUP_US):
-        return replace(cause, text=text, advice="", progress=Progress.WAITING)
+        return replace(cause, advice="", progress=Progress.WAITING)
     advice = f"It reports no reason. Read its operator's log, and its status: {format_describe_command(key, value)}"
-    return replace(cause, text=text, advice=advice, progress=Progress.UNEXPLAINED)
+    return replace(cause, advice=advice, progress=Progress.UNEXPLAINED)
 
 
 def _quote_condition(evidence: Evidence, cause: RootCause, failing: list[Report], events: list[Report]) -> RootCause:
@@ -161,8 +156,8 @@ def _quote_condition(evidence: Evidence, cause: RootCause, failing: list[Report]
         if event.message != condition.message
     )
     is_unwanted = condition.type.endswith(_UNWANTED)
-    title = f"{subject} reports {condition.type}" if is_unwanted else f"{subject} is not {condition.type}"
-    cause = replace(cause, text=text, title=title, path=path, since_us=condition.at_us or cause.since_us)
+    cause = cause.replace_predicate(f"{'reports' if is_unwanted else 'is not'} {condition.type}")
+    cause = replace(cause, text=text, path=path, since_us=condition.at_us or cause.since_us)
     is_refused = (
         is_unwanted or condition.type in ("QuotaReserved", "Admitted") or condition.reason.endswith(_UNWANTED[:4])
     )

@@ -153,10 +153,16 @@ def _trace_exclusion(state: SimulationState, key: ObjectKey, template: Manifest,
         steps.append(f"Add a toleration for {names}")
         added = [{"key": taint.key, "operator": "Exists", "effect": taint.effect} for taint in taints]
         puts["spec", "tolerations"] = [*to_builtins(spec.tolerations or []), *added]
-    title = f"{format_key(key)} {'leaves out nodes that need it' if only else 'runs on no node'}"
+    predicate = "leaves out nodes that need it" if only else "runs on no node"
     link = Link(f"By its name, {format_key(key)} is responsible for this.", "simulated", key)
     cause = RootCause(
-        join_sentences(*facts), advice, code="no-nodes", subject=key, title=title, source="simulated", path=(link,)
+        join_sentences(*facts),
+        advice,
+        code="no-nodes",
+        subject=key,
+        predicate=predicate,
+        source="simulated",
+        path=(link,),
     )
     return _try_correction(state, cause, template, join_titles(steps), puts) if selected and steps else cause
 

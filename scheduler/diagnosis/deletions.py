@@ -38,17 +38,15 @@ def trace_deletion(evidence: Evidence, key: ObjectKey, value: KubernetesObject) 
     duration = evidence.describe_age(due_us)
     verb = "has been" if duration else "is"
     link = Link(f"{format_key(key)} {verb} Terminating{duration}.", subject=key)
-    title = f"{format_key(key)} is stuck Terminating"
-    cause = RootCause(link.text, code="terminating", subject=key, title=title, since_us=due_us)
+    cause = RootCause(link.text, code="terminating", subject=key, predicate="is stuck Terminating", since_us=due_us)
     finalizers = read_field(value.metadata.finalizers, list[str], [])
     if held := _trace_holder(evidence, key, value):
         return held.prepend(link)
     if isinstance(value, Pod) and due_us and (slow := _trace_grace_period(evidence, value, due_us)):
         return slow
     if evidence.is_recent(due_us, REACTION_US):
-        title = f"{format_key(key)} is terminating"
-        text = f"{title}. It waits for {list_names(finalizers)}." if finalizers else f"{title}."
-        return replace(cause, text=text, title=title, progress=Progress.WAITING, since_us=None)
+        cause = replace(cause, progress=Progress.WAITING, since_us=None).replace_predicate("is terminating")
+        return cause.expand_title(f"It waits for {list_names(finalizers)}." if finalizers else "")
     reports = [
         *evidence.list_warnings(key),
         *(found for found in list_conditions(value) if key[0] == "Namespace" and found.status == "True"),
@@ -99,10 +97,8 @@ def _trace_grace_period(evidence: Evidence, pod: Pod, due_us: int) -> RootCause 
     command = format_kubectl("delete", get_key("Pod", pod), "--grace-period=30", "--wait=false")
     remedy = Remedy("Unless it is finishing work, shorten the wait", "high", ("Work in progress is lost.",), (command,))
     advice = "Check that it exits on SIGTERM, and its terminationGracePeriodSeconds."
-    title = f"{format_key(owner)} takes long to stop"
-    return RootCause(
-        text, advice, code="grace-period", subject=owner, title=title, remedies=(remedy,), since_us=began_us
-    )
+    cause = RootCause(text, advice, code="grace-period", subject=owner, remedies=(remedy,), since_us=began_us)
+    return cause.replace_predicate("takes long to stop")
 
 
 def _trace_holder(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -> RootCause | None:
@@ -118,9 +114,7 @@ def _trace_holder(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -
         claim = (CLAIM, reference.namespace or "default", reference.name or "")
         text = f"It stays as long as {format_key(claim)} is bound to it."
         advice = "Its pods keep working. Check whether the claim's data is still needed."
-        in_use = RootCause(
-            text, advice, code="volume-in-use", subject=key, title=f"{format_key(key)} is Terminating but in use"
-        )
+        in_use = RootCause(text, advice, code="volume-in-use", subject=key, predicate="is Terminating but in use")
         return (evidence.follow(claim) or in_use) if evidence.state.cluster.get(*claim) else None
     cause = evidence.follow_problem(islice(_list_remaining(evidence, key), _MAX_FOLLOWED))
     return cause if cause and cause.progress.is_problem else None

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import replace
 
-from scheduler.analysis.causes import Progress, Remedy, RootCause, format_key
+from scheduler.analysis.causes import Progress, Remedy, RootCause
 from scheduler.analysis.evidence import MINUTE_US, Evidence
 from scheduler.analysis.reported import Report
 from scheduler.diagnosis.omissions import describe_report, list_unread_kinds, trace_reported_reasons
@@ -54,11 +54,11 @@ def has_foreign_reason(error: FitError) -> bool:
 
 def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str) -> RootCause:
     """Return the cause that a contradicting message gives. `difference` says what the simulation found, and why."""
-    error, owner = decode_fit_error(report.message), format_key(evidence.find_owner(pod))
+    error = decode_fit_error(report.message)
     message, retry = describe_report(report), describe_retry(evidence, report)
     is_foreign = has_foreign_reason(error)
     cause = trace_report(evidence, pod, None, join_sentences(message, difference), "")
-    cause = replace(cause, source="reported", title=f"{owner} is Pending for a reason that the simulation lacks")
+    cause = replace(cause, source="reported").replace_predicate("is Pending for a reason that the simulation lacks")
     if extenders := name_extenders(evidence, pod):
         hosts = join_words([f"`{host}`" for host in extenders], "or")
         advice = f"Read the extender's log. A change inside it is no cluster event. {retry}"

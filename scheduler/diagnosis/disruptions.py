@@ -189,22 +189,21 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
     links = tuple(Link(f"Pod `{step.pod}` was {step.how}.") for step in chain)
     if holds_spare_room(pod):
         owner = evidence.find_owner(pod)
-        title = f"{format_key(owner)} has given up spare room"
         text = f"{_GAVE_WAY} Its spare room is used up, and its replacement fits nowhere: {conflict.summary}."
-        return RootCause(text, code="displaced", subject=owner, title=title, path=links)
+        return RootCause(text, code="displaced", subject=owner, predicate="has given up spare room", path=links)
     if first := chain[-1].preemptor:
         subject = find_named_owner(evidence, first)
-        title = f"{format_key(subject)} began preemptions that leave pods Pending"
+        predicate = "began preemptions that leave pods Pending"
         source = _describe_priority(evidence, first)
     else:
         subject, source = evidence.find_owner(pod), links[0].text
-        title = f"{format_key(subject)} lost a pod to preemption"
+        predicate = "lost a pod to preemption"
     text = join_sentences(
         source,
         f"A victim's replacement (priority {pod.priority:,}) fits nowhere: {conflict.summary}.",
         _describe_broken_budget(evidence, preemption),
     )
-    cause = RootCause(text, code="displaced", subject=subject, title=title, path=links)
+    cause = RootCause(text, code="displaced", subject=subject, predicate=predicate, path=links)
     preemptor = evidence.state.pod(preemption.preemptor)
     needed = preemptor.priority if preemptor else pod.priority + 1
     if pod.priority >= needed:
@@ -293,7 +292,7 @@ def list_disruption_notes(evidence: Evidence) -> Iterator[RootCause]:
         other = next((one for one in found if one.how != latest.how), None)
         earlier = f"Before that, `{other.pod}` was {other.how}." if other else ""
         detail = latest.detail or _describe_preemptor(evidence, latest)
-        title = f"{format_key(owner)} {f'was lost to {noun}' if owner[0] == 'Pod' else lost}"
+        title = ""
         if (origin := origins[owner]) and victims[origin] > 1:
             title = f"{format_key(origin)} began a series of preemptions"
         recreate = _RECREATE if owner[0] == "Pod" and not evidence.state.cluster.get(*owner) else ""
@@ -303,6 +302,7 @@ def list_disruption_notes(evidence: Evidence) -> Iterator[RootCause]:
             code="was-preempted" if latest.is_preemption else "was-evicted",
             subject=owner,
             title=title,
+            predicate=f"was lost to {noun}" if owner[0] == "Pod" else lost,
             origin=origin,
             progress=Progress.NOTE,
             since_us=latest.report.at_us,

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from scheduler.analysis.causes import Link, Remedy, RootCause, format_key
+from scheduler.analysis.causes import Link, Remedy, RootCause
 from scheduler.analysis.evidence import (
     MINUTE_US,
     OPERATION_US,
@@ -94,15 +94,15 @@ def trace_exit(
 ) -> RootCause:
     """Return the cause of a container's exit. `state` is its CrashLoopBackOff, which may be all that is known."""
     owner, name = evidence.find_owner(pod), found.container if found else state.container if state else ""
-    subject, container = format_key(owner), f"Container `{name}` of pod `{pod.key}`"
+    container = f"Container `{name}` of pod `{pod.key}`"
     logs = (format_log_command(pod, name, previous=not pod.is_finished),)
-    cause = RootCause("", code="crash", subject=owner, title=f"{subject} keeps crashing")
+    cause = RootCause("", code="crash", subject=owner, predicate="keeps crashing")
     text = f"{container} is in CrashLoopBackOff."
     if found:
         restarts = f", and was restarted {count(found.restarts, 'time')}" if found.restarts else ""
         text = f"{container} exited with code {found.code}{f' ({found.reason})' if found.reason else ''}{restarts}."
     if found and found.at_us and not (state or pod.is_finished) and _is_rare(evidence, pod, found):
-        cause = replace(cause, title=f"{subject} has crashed")
+        cause = cause.replace_predicate("has crashed")
         text += f" The last exit was {evidence.describe_time(found.at_us)}."
     if found and found.reason == "OOMKilled":
         containers = (*(pod.spec.init_containers or ()), *(pod.spec.containers or ()))
@@ -110,12 +110,12 @@ def trace_exit(
         limit = (limits or {}).get("memory")
         text += f" Its memory limit is {limit}." if limit else " It has no memory limit, so its node ran out of memory."
         advice = f"Compare the memory {'limit and ' if limit else ''}request of container `{name}` with its peak usage."
-        return replace(cause, text=text, code="out-of-memory", title=f"{subject} runs out of memory", advice=advice)
+        return replace(cause, text=text, code="out-of-memory", advice=advice).replace_predicate("runs out of memory")
     match = match_signature(found.message) if found else None  # the message is not quoted: it can be the log
     if match and not match[0].kind:
         signature, path = match[0], (Link(text, subject=get_key("Pod", pod)),)
-        title = f"{subject} {signature.summary}"
-        return replace(cause, text=f"{title}.", advice=signature.advice, code=signature.code, title=title, path=path)
+        cause = cause.replace_predicate(signature.summary).expand_title()
+        return replace(cause, advice=signature.advice, code=signature.code, path=path)
     probe = next(
         (event for event in events if event.reason == "Unhealthy" and not event.message.startswith("Readiness")), None
     )
@@ -123,14 +123,15 @@ def trace_exit(
         is_starting = probe.message.startswith("Startup")
         timing = "its failureThreshold" if is_starting else "how long it allows for an answer and for the start"
         advice = f"Check what the probe tests, and {timing}."
-        title, path = f"{subject} is restarted by a failing probe", (Link(text, subject=get_key("Pod", pod)),)
-        return replace(cause, text=describe_report(pod, probe), advice=advice, code="probe", title=title, path=path)
+        cause = cause.replace_predicate("is restarted by a failing probe")
+        path = (Link(text, subject=get_key("Pod", pod)),)
+        return replace(cause, text=describe_report(pod, probe), advice=advice, code="probe", path=path)
     if found and found.code == 0:
         advice = (
             "Its process ends, and restartPolicy Always starts it again. Check its command, and whether it is meant "
             "to be a Job."
         )
-        return replace(cause, text=text, advice=advice, title=f"{subject} exits instead of running")
-    title = f"{subject} fails" if pod.is_finished else cause.title
+        return replace(cause, text=text, advice=advice).replace_predicate("exits instead of running")
+    cause = cause.replace_predicate("fails") if pod.is_finished else cause
     remedy = Remedy("Read the container's log for the error", commands=logs)
-    return replace(cause, text=text, title=title, remedies=(remedy,))
+    return replace(cause, text=text, remedies=(remedy,))

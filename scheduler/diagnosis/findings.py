@@ -152,6 +152,8 @@ class Finding:
     age_us: int | None = None
     provenance: Provenance | None = field(default=None, compare=False, repr=False)
     earlier: "tuple[FirstFix, ...]" = field(default=(), compare=False, repr=False)
+    named: tuple[ObjectKey, ...] = field(default=(), compare=False)  # the title's subject, and the nodes like it
+    predicate: str = field(default="", compare=False)  # the title after the name of `named[0]`
 
     @property
     def cause(self) -> RootCause:
@@ -234,7 +236,8 @@ class Finding:
             or (cause.origin and symptom.affected)
             or (symptom.desired and is_workload(symptom.subject))
         ]
-        affected = [symptom for symptom in affected if not self._is_named_node(symptom.subject)]
+        named_nodes = {key for key in self.named if key[0] == "Node" and cause.is_node_fault}
+        affected = [symptom for symptom in affected if symptom.subject not in named_nodes]
         if cause.has(Trait.CONFLICT) and len(self.pods) > 1 and self._has_unequal_pods:
             return f"For example, `{self.pods[0]}`: {cause.text}"
         if cause.has(Trait.CONFLICT) or not affected:
@@ -245,9 +248,6 @@ class Finding:
         return join_sentences(
             cause.detail, f"Affects {list_some((symptom.title for symptom in affected), 2)}{through}."
         )
-
-    def _is_named_node(self, key: ObjectKey) -> bool:
-        return self.cause.is_node_fault and key[0] == "Node" and f"`{key[2]}`" in self.title
 
     @property
     def _has_unequal_pods(self) -> bool:
@@ -358,9 +358,9 @@ def convert_problem(problem: Problem) -> Symptom | None:
             found.simulated, code=found.outcome, subject=workload, title=title, source="simulated", progress=progress
         )
     if found.warnings and (cause is None or (found.outcome is Outcome.SCHEDULABLE and not cause.progress.is_problem)):
-        title, text = f"{format_key(workload)} fits, with a warning", " ".join(found.warnings)
+        predicate, text = "fits, with a warning", " ".join(found.warnings)
         cause = RootCause(
-            text, code="warning", subject=workload, title=title, source="simulated", progress=Progress.NOTE
+            text, code="warning", subject=workload, predicate=predicate, source="simulated", progress=Progress.NOTE
         )
     if cause is None:
         return None
@@ -418,7 +418,9 @@ def _merge_groups(groups: list[list[Symptom]], now_us: int) -> Finding:
     is_few = len(groups) <= _MAX_SEPARATE
     names = list_names(cause.subject[2] for cause in others) if is_few else count(len(groups) - 1, "other")
     finding = finding.replace_remedies(extend_remedies(finding.cause, others))
-    return replace(finding, title=f"{finding.title}, like {names}")
+    named = (*finding.named, *(cause.subject for cause in others if is_few))
+    predicate = finding.predicate and f"{finding.predicate}, like {names}"
+    return replace(finding, title=f"{finding.title}, like {names}", named=named, predicate=predicate)
 
 
 def _rank_finding(finding: Finding) -> tuple[bool, bool, bool, bool, float, int, int, str]:
@@ -446,12 +448,12 @@ def _rank(symptom: Symptom) -> tuple[int, bool, bool, float, int, ObjectKey]:
 def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:
     ranked = tuple(sorted(symptoms, key=_rank))
     since_us = min((symptom.cause.since_us for symptom in ranked if symptom.cause.since_us), default=None)
-    title = ranked[0].cause.title
+    cause = ranked[0].cause
+    subjects, predicate = [cause.subject], cause.predicate
     if ranked[0].awaits_pod:
-        title = f"{format_key(ranked[0].subject)} waits for a pod that cannot be scheduled"
-    elif ranked[0].cause.has(Trait.CONFLICT):
-        subjects = dict.fromkeys(symptom.subject for symptom in ranked if not symptom.awaits_pod)
-        cause = ranked[0].cause
+        subjects, predicate = [ranked[0].subject], "waits for a pod that cannot be scheduled"
+    elif cause.has(Trait.CONFLICT):
+        subjects = list(dict.fromkeys(symptom.subject for symptom in ranked if not symptom.awaits_pod))
         subsets = sorted({symptom.cause.variant for symptom in ranked} - {""})
         if others := [subset for subset in subsets if subset != cause.variant]:
             names_own = format_subsets([cause.variant]) in cause.text
@@ -460,8 +462,10 @@ def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:
             )
             ranked = (replace(ranked[0], cause=replace(cause, text=text)), *ranked[1:])
         where = f" in {format_subsets(subsets)}" if subsets else ""
-        title = f"{list_some(map(format_key, subjects), 1)} cannot be scheduled{where}: {title}"
-    return Finding(title, ranked, max(now_us - since_us, 0) if since_us else None)
+        predicate = f"cannot be scheduled{where}: {cause.title}"
+    title = f"{list_some(map(format_key, subjects), 1)} {predicate}" if predicate else cause.title
+    finding = Finding(title, ranked, max(now_us - since_us, 0) if since_us else None)
+    return replace(finding, named=(subjects[0],), predicate=predicate) if predicate and not subjects[1:] else finding
 
 
 _UNPLACED = ("Pending", "gated")

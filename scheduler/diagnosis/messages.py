@@ -2,7 +2,7 @@
 
 import msgspec
 
-from scheduler.analysis.causes import Link, Remedy, RootCause, format_key
+from scheduler.analysis.causes import Link, Remedy, RootCause
 from scheduler.analysis.evidence import Evidence, quote
 from scheduler.analysis.reasons import KnownReason, classify_event
 from scheduler.analysis.reported import Report
@@ -26,7 +26,7 @@ def trace_message(evidence: Evidence, pod: Pod, report: Report, known: KnownReas
     detailed = max((report, *more), key=lambda candidate: len(candidate.message))
     subject = ("Node", "", pod.node_name) if known.scope == "node" else evidence.find_owner(pod)
     error = find_innermost_error(detailed.message)
-    title = f"{format_key(subject)} {known.summary}" + (f" ({error})" if error else "")
+    predicate = f"{known.summary} ({error})" if error else known.summary
     remedies = (_suggest_drain(evidence, pod),) if known.scope == "node" else ()
     advice = known.advice
     if known == _FAILED_MOUNT and (volume := _find_driverless_volume(pod, detailed.message)):
@@ -37,7 +37,7 @@ def trace_message(evidence: Evidence, pod: Pod, report: Report, known: KnownReas
     elif known in (_FAILED_MOUNT, _FAILED_ATTACH):
         remedies = (build_retry(pod),)
     text = describe_report(pod, detailed)
-    return RootCause(text, advice, code=known.code, subject=subject, title=title, remedies=remedies)
+    return RootCause(text, advice, code=known.code, subject=subject, predicate=predicate, remedies=remedies)
 
 
 def _suggest_drain(evidence: Evidence, pod: Pod) -> Remedy:
@@ -72,10 +72,7 @@ def _trace_signature(evidence: Evidence, pod: Pod, report: Report, signature: Si
         subject = ("Node", "", pod.node_name)
     elif signature.kind:
         subject = (signature.kind, namespace_of(pod), name)
-    reported, title = (
-        Link(describe_report(pod, report), subject=get_key("Pod", pod)),
-        f"{format_key(subject)} {signature.summary}",
-    )
+    reported = Link(describe_report(pod, report), subject=get_key("Pod", pod))
     advice = signature.advice
     if signature.components and (cause := evidence.trace_component(signature.components, pod.node_name)):
         return cause.prepend(reported)
@@ -84,6 +81,5 @@ def _trace_signature(evidence: Evidence, pod: Pod, report: Report, signature: Si
         return absent.prepend(reported)
     remedies = (Remedy(advice.removesuffix(".")), _suggest_drain(evidence, pod)) if signature.is_local else ()
     advice = "" if remedies else advice
-    return RootCause(
-        f"{title}.", advice, code=signature.code, subject=subject, title=title, path=(reported,), remedies=remedies
-    )
+    cause = RootCause("", advice, code=signature.code, subject=subject, predicate=signature.summary, remedies=remedies)
+    return cause.expand_title().prepend(reported)

@@ -162,13 +162,12 @@ def _trace_claim_of(evidence: Evidence, pod: Pod, name: str) -> RootCause | None
         return cause
     text = f"The pod has waited{evidence.describe_age(since_us)}, so earlier nodes may have failed or not suited it."
     advice = "If a pool or the pod has just been changed, wait. Otherwise read what became of the earlier NodeClaims."
-    title = f"{format_key(cause.subject)} is starting, but its pods have waited long"
     return RootCause(
         text,
         advice,
         code="scale-up-unknown",
         subject=cause.subject,
-        title=title,
+        predicate="is starting, but its pods have waited long",
         path=cause.chain,
         progress=Progress.UNEXPLAINED,
     )
@@ -276,10 +275,8 @@ def _trace_pool_failure(evidence: Evidence, key: ObjectKey) -> RootCause | None:
                 "The cloud may lack capacity for its types. Check which types, zones and capacity types the pool "
                 "allows."
             )
-            title = f"{format_key(key)} has no available instance type"
-            return RootCause(
-                f"{format_key(key)} reports {quote(event)}", advice, code="scale-up-failed", subject=key, title=title
-            )
+            cause = RootCause(f"{format_key(key)} reports {quote(event)}", advice, code="scale-up-failed", subject=key)
+            return cause.replace_predicate("has no available instance type")
         return None
 
     return evidence.remember(("pool failure", key), trace)

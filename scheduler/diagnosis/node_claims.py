@@ -105,7 +105,6 @@ def _trace_machines(evidence: Evidence, machines: list[Machine], condition: Repo
     assert claim is not None
     key, since_us = ("NodeClaim", "", claim.name), get_created_us(claim)
     others = f", like {count(len(machines) - 1, 'other')}" if len(machines) > 1 else ""
-    title = f"{format_key(key)} does not {_STAGES[stage]}{others}"
     advice = _ADVICE.get(condition.reason) or _ADVICE[stage]
     advice = advise_on_component(evidence, "Karpenter") if condition.reason == _UNTOUCHED else advice
     cause = RootCause(
@@ -113,7 +112,7 @@ def _trace_machines(evidence: Evidence, machines: list[Machine], condition: Repo
         advice,
         code="scale-up-failed",
         subject=key,
-        title=title,
+        predicate=f"does not {_STAGES[stage]}{others}",
         since_us=since_us,
         allows_search=False,
     )
@@ -165,11 +164,11 @@ def _trace_readiness(evidence: Evidence, pool: NodePool, message: str) -> RootCa
     key, advice = get_pool_key(pool.name), "Karpenter adds no node from this pool. Check what the message names."
     conditions = (find_condition(pool, name) for name in ("ValidationSucceeded", "NodeClassReady", "Ready"))
     failing = next((found for found in conditions if found and found.status != "True"), None)
-    text = describe_condition(key, failing) if failing else f"{format_key(key)} is invalid: {message}."
-    title, since_us = f"{format_key(key)} is not ready", (failing and failing.at_us) or get_created_us(pool)
-    cause = RootCause(text, advice, code="pool-not-ready", subject=key, title=title, since_us=since_us or None)
+    text = describe_condition(key, failing) if failing else ""
+    predicate, since_us = "is not ready", (failing and failing.at_us) or get_created_us(pool)
+    cause = RootCause(text, advice, code="pool-not-ready", subject=key, predicate=predicate, since_us=since_us or None)
     if failing is None:
-        return replace(cause, title=f"{format_key(key)} is invalid", source="simulated")
+        return replace(cause, source="simulated").replace_predicate("is invalid").expand_title(f"{message}.", ": ")
     if failing.type == "NodeClassReady" and pool.parsed:
         reference, node_class = pool.parsed.template.spec.node_class_ref, get_node_class(evidence.state, pool)
         class_key = kind_of(f"{reference.group}/v1", reference.kind), "", reference.name
@@ -177,8 +176,8 @@ def _trace_readiness(evidence: Evidence, pool: NodePool, message: str) -> RootCa
             names = list_names(sorted(found.name for found in evidence.state.objects(class_key[0])))
             text = f"{format_key(class_key)} does not exist{f'; the input has {names}' if names else ''}."
             advice = "Karpenter adds no node from this pool. Create its node class, or correct its nodeClassRef."
-            title = f"{title}: {format_key(class_key)} does not exist"
-            return replace(cause, text=text, advice=advice, title=title, path=cause.chain)
+            cause = cause.replace_predicate(f"{predicate}: {format_key(class_key)} does not exist")
+            return replace(cause, text=text, advice=advice, path=cause.chain)
         if node_class and (deeper := evidence.follow(class_key)):
             return deeper.prepend(*cause.chain)
     is_new = failing.status == "Unknown" and evidence.is_recent(since_us or None, REACTION_US)

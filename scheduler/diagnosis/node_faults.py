@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from scheduler.analysis.causes import Remedy, RootCause, format_key
+from scheduler.analysis.causes import Remedy, RootCause
 from scheduler.analysis.evidence import REACTION_US
 from scheduler.engine.formatting import list_names
 
@@ -23,7 +23,7 @@ def are_alike(cause: RootCause, other: RootCause) -> bool:
     """Return whether two causes say the same of different nodes."""
     if cause.subject == other.subject or not (cause.is_node_fault and cause.progress.is_problem):
         return False
-    predicates = {side.title.replace(format_key(side.subject), "") for side in (cause, other)}
+    predicates = {side.predicate or side.title for side in (cause, other)}
     return len(predicates) == 1 and len(cause.remedies) == len(other.remedies)
 
 

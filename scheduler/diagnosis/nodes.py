@@ -67,12 +67,13 @@ def _trace_overcommit(evidence: Evidence, node: Node) -> RootCause | None:
     pods = (info.pod for info in evidence.state.cluster.pods_on(node.name))
     if not lacking or any(find_condition(pod, "PodResizePending") for pod in pods):
         return None
-    title = f"The pods on {format_key(key)} request more {join_words(lacking)} than it has"
+    predicate = f"has less {join_words(lacking)} than its pods request"
     advice = (
         "A restarted kubelet fails the pods that do not fit. Check for a smaller allocatable, or pods that set "
         "nodeName."
     )
-    return RootCause(f"{title}.", advice, code="node-overcommitted", subject=key, title=title, source="simulated")
+    cause = RootCause("", advice, code="node-overcommitted", subject=key, predicate=predicate, source="simulated")
+    return cause.expand_title()
 
 
 def trace_unavailable(evidence: Evidence, node: Node) -> RootCause | None:
@@ -93,11 +94,10 @@ def trace_health(evidence: Evidence, node: Node) -> RootCause | None:
     for condition in conditions:
         if condition.type in NODE_CONDITIONS and condition.status == "True":
             advice = f"{NODE_CONDITIONS[condition.type]} The node takes pods again when the condition clears."
-            title, path = f"{format_key(key)} has {condition.type}", tuple(_list_warnings(evidence, key))
-            text = f"{title}: {quote(condition)}" if condition.reason or condition.message else f"{title}."
+            predicate, path = f"has {condition.type}", tuple(_list_warnings(evidence, key))
             return RootCause(
-                text, advice, code=condition.type, subject=key, title=title, path=path, since_us=condition.at_us
-            )
+                "", advice, code=condition.type, subject=key, predicate=predicate, path=path, since_us=condition.at_us
+            ).expand_title(quote(condition), ": ")
     return None
 
 
@@ -120,15 +120,13 @@ def _list_warnings(evidence: Evidence, key: ObjectKey) -> Iterator[Link]:
 
 def _trace_unready(evidence: Evidence, node: Node, ready: Report) -> RootCause:
     key, text = _get_node_key(node), _describe_condition(evidence, node, ready)
-    cause = RootCause(
-        text, code="node-not-ready", subject=key, title=f"{format_key(key)} is NotReady", since_us=ready.at_us
-    )
+    cause = RootCause(text, code="node-not-ready", subject=key, predicate="is NotReady", since_us=ready.at_us)
     if ready.status == "False":
         match = match_signature(ready.message)
         if match and (deeper := evidence.trace_component(match[0].components, node.name)):
             return deeper.prepend(Link(text, subject=key))
         if ready.at_us is not None and evidence.is_recent(get_created_us(node), STARTUP_US):
-            return replace(cause, title=f"{format_key(key)} is starting", progress=Progress.WAITING)
+            return replace(cause, progress=Progress.WAITING).replace_predicate("is starting")
         if match and (absent := trace_absent_add_on(evidence, match[0].components, node)):
             return replace(absent, since_us=ready.at_us).prepend(Link(text, subject=key))
         advice = match[0].advice if match else "Read the logs of the kubelet and the container runtime on the node."
@@ -150,8 +148,7 @@ def _trace_start_up(evidence: Evidence, node: Node) -> RootCause | None:
     if cause := evidence.trace_component(words, node.name) or evidence.trace_component(words):
         return cause.prepend(Link(text, subject=key))
     if node.status and node.status.conditions and evidence.is_recent(since_us, STARTUP_US):
-        title = f"{format_key(key)} is starting"
-        return RootCause(text, code="node-starting", subject=key, title=title, progress=Progress.WAITING)
+        return RootCause(text, code="node-starting", subject=key, predicate="is starting", progress=Progress.WAITING)
     if absent := trace_absent_add_on(evidence, words, node):
         purpose = f"By its name, it should remove the start-up taint `{taint.key}`."
         path = (Link(text, subject=key),)
@@ -160,8 +157,9 @@ def _trace_start_up(evidence: Evidence, node: Node) -> RootCause | None:
         f"The add-on that removes this taint ({join_words(words, 'or')}) must be installed, tolerate the node's taints "
         "and be allowed to update nodes. Do not tolerate the taint in other pods."
     )
-    title = f"{format_key(key)} was never initialised"
-    return RootCause(text, advice, code="start-up-taint", subject=key, title=title, since_us=since_us)
+    return RootCause(
+        text, advice, code="start-up-taint", subject=key, predicate="was never initialised", since_us=since_us
+    )
 
 
 def _find_removal(evidence: Evidence, node: Node) -> _Removal | None:
@@ -189,19 +187,16 @@ def _list_movable(evidence: Evidence, node: Node) -> list[Pod]:
 
 def _describe_removal(evidence: Evidence, node: Node, removal: _Removal) -> RootCause:
     key, pods, since_us = _get_node_key(node), _list_movable(evidence, node), removal.since_us
-    title = f"{format_key(key)} {removal.predicate}"
     left = f"still runs {count(len(pods), 'pod')}" if pods else "is empty"
-    text = f"{title}. It {left}."
+    cause = RootCause("", code="node-removal", subject=key, predicate=removal.predicate).expand_title(f"It {left}.")
     if not removal.is_cordon:
-        return RootCause(text, code="node-removal", subject=key, title=title, since_us=since_us)
+        return replace(cause, since_us=since_us)
     if removal.is_edit:
         advice = "The snapshot does not have this cordon."
-        return RootCause(
-            text, advice, code="node-cordoned", subject=key, title=title, source="simulated", allows_search=False
-        )
+        return replace(cause, advice=advice, code="node-cordoned", source="simulated", allows_search=False)
     risk, command = "Someone, or an upgrade, cordoned it on purpose. Ask first.", format_kubectl("uncordon", key)
     uncordon = Remedy(f"If its maintenance is over, uncordon `{node.name}`", "low", (risk,), (command,))
-    return RootCause(text, code="node-cordoned", subject=key, title=title, remedies=(uncordon,), since_us=since_us)
+    return replace(cause, code="node-cordoned", remedies=(uncordon,), since_us=since_us)
 
 
 def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
@@ -256,8 +251,11 @@ def _trace_drain(evidence: Evidence, pods: list[Pod], since_us: int | None, *, i
             remedy = Remedy(
                 "Wait for the pod to finish, or remove the annotation", "high", ("It is interrupted.",), (command,)
             )
-            title = f"{format_key(key)} must not be disrupted"
-            causes.append(RootCause(text, code="do-not-disrupt", subject=key, title=title, remedies=(remedy,)))
+            causes.append(
+                RootCause(
+                    text, code="do-not-disrupt", subject=key, predicate="must not be disrupted", remedies=(remedy,)
+                )
+            )
         elif denial := _explain_denial(evidence, pod):
             text, title = f"{format_key(key)} cannot leave its node: {denial}.", f"a policy protects {format_key(key)}"
             advice = "Check whether the policy is meant to cover this pod."
@@ -286,7 +284,7 @@ def _trace_returning(evidence: Evidence, pod: Pod, since_us: int | None) -> Root
     how = "sets nodeName" if is_pinned else "tolerates the taint of a cordon, as a toleration without a key does"
     text = f"Pod `{pod.key}` came to the node after the cordon: its template {how}."
     advice = f"Check whether it needs {'nodeName' if is_pinned else 'that toleration'}."
-    return RootCause(text, advice, code="returning-pod", subject=owner, title=f"{format_key(owner)} puts its pods back")
+    return RootCause(text, advice, code="returning-pod", subject=owner, predicate="puts its pods back")
 
 
 def _trace_refused_drain(evidence: Evidence, node: Node, pods: list[Pod], cause: RootCause) -> RootCause:
@@ -310,10 +308,8 @@ def _trace_refused_drain(evidence: Evidence, node: Node, pods: list[Pod], cause:
     )
     drain = check_drain(evidence, node.name, drain)
     text = f"kubectl drain refuses it without {join_words(flags)}: {join_words(facts)}."
-    title = f"{cause.title}, and a drain needs {join_words(flags)}"
-    return replace(
-        cause, text=text, title=title, source="simulated", path=cause.chain, remedies=(*cause.remedies, drain)
-    )
+    cause = cause.replace_predicate(f"{cause.predicate}, and a drain needs {join_words(flags)}")
+    return replace(cause, text=text, source="simulated", path=cause.chain, remedies=(*cause.remedies, drain))
 
 
 def _trace_leftover_taint(node: Node) -> RootCause | None:
@@ -323,14 +319,8 @@ def _trace_leftover_taint(node: Node) -> RootCause | None:
     key = _get_node_key(node)
     command = format_taint_command(node, f"{taint.key}-")
     remedy = Remedy("If the node is repaired, remove the taint", commands=(command,))
-    title = f"{format_key(key)} is marked out of service"
-    return RootCause(
-        f"{title}. It is Ready, but has the taint `{taint.key}`.",
-        code="out-of-service",
-        subject=key,
-        title=title,
-        remedies=(remedy,),
-    )
+    cause = RootCause("", code="out-of-service", subject=key, predicate="is marked out of service", remedies=(remedy,))
+    return cause.expand_title(f"It is Ready, but has the taint `{taint.key}`.")
 
 
 def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
@@ -346,5 +336,5 @@ def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
     else:
         advice = "kube-controller-manager deletes such a pod within a minute. If it does not, read its log."
     state = "does not exist" if is_known else "is not in the input"
-    text = f"{format_key(key)} {state}. The pod's nodeName names it."
-    return RootCause(text, advice, code="node-missing", subject=key, title=f"{format_key(key)} {state}")
+    cause = RootCause("", advice, code="node-missing", subject=key, predicate=state)
+    return cause.expand_title("The pod's nodeName names it.")

@@ -96,7 +96,7 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
 def _add_closed_domains(evidence: Evidence, summary: WorkloadSummary, note: RootCause) -> RootCause:
     skews = read_allowed_skews(evidence.state.adapt_pod(summary.pods[0])) or {HOSTNAME: 1}
     if closure := explain_closed_domains(evidence.state, summary.pods, skews):
-        return replace(note, text=join_sentences(note.text, closure.text), advice=closure.advice)
+        return replace(note.extend_text(closure.text), advice=closure.advice)
     return note
 
 

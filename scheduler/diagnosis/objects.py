@@ -1,6 +1,6 @@
 """Finds the shortfall of an object that is neither a pod nor a workload, by its kind."""
 
-from scheduler.analysis.causes import RootCause, format_key
+from scheduler.analysis.causes import RootCause
 from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.reasons import classify_event
 from scheduler.diagnosis.custom_resources import get_subject, trace_resource
@@ -44,11 +44,10 @@ def trace_object(evidence: Evidence, key: ObjectKey, value: KubernetesObject) ->
     if isinstance(value, HorizontalPodAutoscaler):
         return trace_pod_autoscaler(evidence, value)
     if isinstance(value, PersistentVolume) and value.status and value.status.phase == "Failed":
-        title = f"{format_key(key)} cannot be reclaimed"
-        text = f"{title}: {read_field(value.status.message, str, 'its phase is Failed').removesuffix('.')}."
-        return RootCause(
-            text, classify_event("VolumeFailedDelete").advice, code="volume-failed", subject=key, title=title
-        )
+        message = read_field(value.status.message, str, "its phase is Failed").removesuffix(".")
+        advice = classify_event("VolumeFailedDelete").advice
+        cause = RootCause("", advice, code="volume-failed", subject=key, predicate="cannot be reclaimed")
+        return cause.expand_title(f"{message}.", ": ")
     if isinstance(value, NodeClaim):
         return trace_node_claim(evidence, value.name)
     if isinstance(value, NodeClass):

@@ -6,7 +6,7 @@ The cluster's own report comes first, then the simulation, and the omission last
 from collections.abc import Sequence
 from dataclasses import replace
 
-from scheduler.analysis.causes import Progress, RootCause, format_key
+from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us, quote
 from scheduler.analysis.message_reading import PodMessage, read_message
 from scheduler.analysis.reported import Report
@@ -33,13 +33,14 @@ _READ_KINDS = {
 def trace_omission(evidence: Evidence, pod: Pod, conflict: Conflict, failure: Report | None) -> RootCause:
     """Return the cause for a conflict about an `omitted` object. No fix can be tried without that object."""
     assert conflict.omitted is not None
-    owner, reasons = format_key(evidence.find_owner(pod)), failure.list_reasons() if failure else []
+    reasons = failure.list_reasons() if failure else []
     kinds = list(dict.fromkeys([conflict.omitted[0], *list_unread_kinds(evidence, reasons)]))
     cause = trace_report(evidence, pod, failure, conflict.text, _ask_for(kinds))
     if conflict.rest and _is_reported(conflict.rest, reasons):
-        return replace(cause, title=f"{owner} cannot be scheduled: {conflict.rest.summary}", progress=Progress.STUCK)
+        cause = cause.replace_predicate(f"cannot be scheduled: {conflict.rest.summary}")
+        return replace(cause, progress=Progress.STUCK)
     if not (failure and reasons):
-        return replace(cause, title=f"{owner} is Pending, and {conflict.summary}")
+        return cause.replace_predicate(f"is Pending, and {conflict.summary}")
     cause = trace_reported_reasons(evidence, pod, failure, kinds, describe_omission(conflict.omitted))
     is_waiting = reasons[0].code is ReasonCode.UNBOUND_CLAIM and evidence.is_recent(get_created_us(pod), REACTION_US)
     return replace(cause, progress=Progress.WAITING) if is_waiting else cause
@@ -50,10 +51,10 @@ def trace_reported_reasons(
 ) -> RootCause:
     """Return the cause that the scheduler reports, which the simulation cannot repeat without objects of `kinds`."""
     cause = trace_report(evidence, pod, None, join_sentences(describe_report(failure), omission), _ask_for(kinds))
-    title = f"{format_key(cause.subject)} cannot be scheduled"
+    predicate = "cannot be scheduled"
     if all(reason.code is not ReasonCode.OTHER for reason in failure.list_reasons()):  # else it may be of any length
-        title += f": {failure.summarize_reasons()}"
-    return replace(cause, title=title, source="reported")
+        predicate += f": {failure.summarize_reasons()}"
+    return replace(cause, source="reported").replace_predicate(predicate)
 
 
 def describe_report(report: Report) -> str:

@@ -82,14 +82,15 @@ def trace_unschedulable(evidence: Evidence, cycle: Cycle, conflict: Conflict | N
 
 
 def _trace_resource(evidence: Evidence, resource: str, conflict: Conflict | None) -> RootCause:
-    text = f"No node advertises `{resource}`."
+    title = f"No node advertises `{resource}`"
+    text = f"{title}."
     parties = conflict.parties if conflict else ()
     is_misspelt = any(party.role == "near-match" and party.key[0] == "Node" for party in parties)
     if not is_misspelt and (cause := evidence.trace_component(_DEVICE_PLUGINS)):
         return cause.prepend(Link(text))
     advice = "Check that its device plugin is installed on the nodes that have the device."
     advice = "Check the resource's name in the pod." if is_misspelt else advice
-    cause = RootCause(text, advice, code="no-resource", subject=("Resource", "", resource), title=text[:-1])
+    cause = RootCause(text, advice, code="no-resource", subject=("Resource", "", resource), title=title)
     for key in (party.key for party in parties if party.role == "source"):
         plugin = evidence.state.cluster.get(*key)
         if isinstance(plugin, Pod) and is_ready(evidence.state, plugin):
@@ -316,9 +317,10 @@ def trace_untried(evidence: Evidence, pod: Pod) -> RootCause | None:
     is_default = name == "default-scheduler"
     is_known = is_default or _has_bound_pods(evidence, name)
     if is_known and evidence.is_recent(since_us, REACTION_US):
-        title = f"{format_key(evidence.find_owner(pod))} has new pods"
         text = f"Pod `{pod.key}` is new, and `{name}` has not reported on it yet."
-        return RootCause(text, code="new", subject=evidence.find_owner(pod), title=title, progress=Progress.WAITING)
+        return RootCause(
+            text, code="new", subject=evidence.find_owner(pod), predicate="has new pods", progress=Progress.WAITING
+        )
     link = Link(
         f"No scheduler has tried it{evidence.describe_age(since_us)}: it has no PodScheduled condition and no Event."
     )
@@ -401,7 +403,7 @@ def trace_invalid_profile(evidence: Evidence, pod: Pod, untried: RootCause | Non
 def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
     """Return the cause for a pod that the scheduler holds back, with `message`, until its ResourceClaim exists."""
     owner, link = evidence.find_owner(pod), Link(f"The scheduler holds it back: {message}.", "simulated")
-    title, known = f"{format_key(owner)} waits for a ResourceClaim", classify_event("FailedResourceClaimCreation")
+    predicate, known = "waits for a ResourceClaim", classify_event("FailedResourceClaimCreation")
     names = filter(None, (claim.resource_claim_name for claim in pod.spec.resource_claims or ()))
     cause = RootCause(
         link.text,
@@ -410,17 +412,17 @@ def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
         else "Compare the claim's name with the ResourceClaims in its namespace.",
         code="claim-for-devices",
         subject=owner,
-        title=title,
+        predicate=predicate,
         source="simulated",
     )
     for name in filter(None, (claim.resource_claim_template_name for claim in pod.spec.resource_claims or ())):
         key = ("ResourceClaimTemplate", namespace_of(pod), name)
         if evidence.state.cluster.get(*key) is None and is_from_cluster(pod):
-            title = f"{format_key(key)} is not in the input"
+            predicate = "is not in the input"
             advice = "Compare resourceClaimTemplateName with the templates in its namespace."
             if is_missing(evidence.state, *key):
-                title, advice = f"{format_key(key)} does not exist", "Create it, or correct resourceClaimTemplateName."
-            return RootCause(f"{title}.", advice, code=cause.code, subject=key, title=title, path=(link,))
+                predicate, advice = "does not exist", "Create it, or correct resourceClaimTemplateName."
+            return RootCause("", advice, code=cause.code, subject=key, predicate=predicate, path=(link,)).expand_title()
     for event in evidence.reports.list_events("Pod", pod):
         if event.reason == "FailedResourceClaimCreation":
             return replace(
@@ -440,7 +442,7 @@ def trace_device_binding(cycle: Cycle) -> Iterator[RootCause]:
             "If this lasts, check the controller of the DRA driver. The scheduler gives up after its binding timeout.",
             code="claim-awaits-device",
             subject=subject,
-            title=f"{format_key(subject)} waits for its device",
+            predicate="waits for its device",
             progress=Progress.WAITING,
         )
 
@@ -453,12 +455,12 @@ def trace_gates(evidence: Evidence, pod: Pod) -> RootCause:
     is_queued = QUEUE_LABEL in pod.labels or "kueue" in words
     if cause := trace_holders(evidence, get_key("Pod", pod)) or evidence.trace_component(words):
         return cause.prepend(link)
-    title = f"{format_key(owner)} is held by a scheduling gate"
+    predicate = "is held by a scheduling gate"
     if is_from_cluster(pod) and evidence.is_recent(get_created_us(pod), STARTUP_US):
-        return RootCause(link.text, code="gated", subject=owner, title=title, progress=Progress.WAITING)
+        return RootCause(link.text, code="gated", subject=owner, predicate=predicate, progress=Progress.WAITING)
     advice = "Kueue removes it on admission: read the conditions of the pod's Workload." if is_queued else ""
     advice = advice or "The controller that added the gate should remove it. Check that it runs, and what it waits for."
-    return RootCause(link.text, advice, code="gated", subject=owner, title=title, allows_search=not is_queued)
+    return RootCause(link.text, advice, code="gated", subject=owner, predicate=predicate, allows_search=not is_queued)
 
 
 def leave_to_own_scheduler(pod: Pod, cause: RootCause, *, is_explained: bool) -> RootCause:
@@ -507,13 +509,12 @@ def trace_report(evidence: Evidence, pod: Pod, report: Report | None, finding: s
     """Return the cause for a pod that the simulation cannot explain. `finding` is what the simulation has to say."""
     owner = evidence.find_owner(pod)
     path = (Link(f"The cluster reports {quote(report)}", subject=get_key("Pod", pod)),) if report else ()
-    title = f"{format_key(owner)} is Pending, cause unknown"
     return RootCause(
         finding,
         advice,
         code="unknown",
         subject=owner,
-        title=title,
+        predicate="is Pending, cause unknown",
         source="simulated",
         path=path,
         progress=Progress.UNEXPLAINED,

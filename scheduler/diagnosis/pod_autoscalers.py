@@ -23,7 +23,7 @@ def trace_pod_autoscaler(evidence: Evidence, autoscaler: HorizontalPodAutoscaler
         condition = find_condition(autoscaler, name)
         if condition is None or condition.status != "False" or condition.reason == "ScalingDisabled":
             continue
-        text, title = f"{subject} has {name}=False: {quote(condition)}", f"{subject} cannot scale"
+        text = f"{subject} has {name}=False: {quote(condition)}"
         topic = next((topic for topic in _ADVICE if topic in condition.message or topic == condition.reason), "")
         advice = _ADVICE.get(topic, f"Check what the message names: {format_kubectl('describe', key)}")
         if not topic and "Metric" in condition.reason:
@@ -33,18 +33,18 @@ def trace_pod_autoscaler(evidence: Evidence, autoscaler: HorizontalPodAutoscaler
             if cause := evidence.trace_component(("metrics-server",) if is_usage else ("adapter", "keda")):
                 return cause.prepend(Link(text, subject=key))
             if evidence.is_recent(condition.at_us, STARTUP_US):  # new pods have no metrics yet
-                return RootCause(text, code="hpa", subject=key, title=title, progress=Progress.WAITING)
-        return RootCause(text, advice, code="hpa", subject=key, title=title, since_us=condition.at_us)
+                return RootCause(text, code="hpa", subject=key, predicate="cannot scale", progress=Progress.WAITING)
+        return RootCause(text, advice, code="hpa", subject=key, predicate="cannot scale", since_us=condition.at_us)
     limited = find_condition(autoscaler, "ScalingLimited")
     if limited and limited.status == "True" and limited.reason == "TooManyReplicas":
-        title = f"{subject} is at its maximum of {count(autoscaler.read_spec().max_replicas, 'replica')}"
+        predicate = f"is at its maximum of {count(autoscaler.read_spec().max_replicas, 'replica')}"
         advice = "Check whether the workload needs more than maxReplicas."
         return RootCause(
             f"{subject} reports {quote(limited)}",
             advice,
             code="hpa-limit",
             subject=key,
-            title=title,
+            predicate=predicate,
             progress=Progress.NOTE,
         )
     return None

@@ -26,19 +26,17 @@ def trace_preemption_loop(evidence: Evidence, pod: Pod, free_nodes: frozenset[st
         return None
     owner = evidence.find_owner(pod)
     history = f"It has preempted {count(len(victims), 'pod')} on {list_names(sorted(nodes))}, and still has no node."
-    title = f"{format_key(owner)} keeps preempting"
     for rival in dict.fromkeys(find_named_owner(evidence, victim.pod) for victim in victims):
         if bypass := _describe_bypass(evidence, pod, rival):
             text, advice = f"{history} {bypass[0]}", f"{bypass[1]} A higher priority does not help."
-            return RootCause(
-                text, advice, code="other-scheduler", subject=owner, title=title, since_us=get_created_us(pod)
-            )
+            cause = RootCause(text, advice, code="other-scheduler", subject=owner, since_us=get_created_us(pod))
+            return cause.replace_predicate("keeps preempting")
     return RootCause(
         f"{history} The input does not show what takes the room.",
         "Look for pods that come to those nodes with a higher priority, through another scheduler or with nodeName.",
         code="unknown",
         subject=owner,
-        title=title,
+        predicate="keeps preempting",
         progress=Progress.UNEXPLAINED,
         since_us=get_created_us(pod),
     )

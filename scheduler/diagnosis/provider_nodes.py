@@ -1,7 +1,5 @@
 """Adds to the diagnosis of an unschedulable pod that its provider might supply a node."""
 
-from dataclasses import replace
-
 from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.causes import RootCause
@@ -9,7 +7,6 @@ from scheduler.analysis.caveats import MAX_DOUBT_CHECKS, Caveat
 from scheduler.analysis.evidence import Evidence
 from scheduler.diagnosis.autoscaler_events import find_newest_event
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Pod
 
 
@@ -46,4 +43,4 @@ def mention_made_node(cause: RootCause | None, outlook: Outlook | None) -> RootC
     doubt = outlook.caveats[0].text  # `qualify_outlook` has put it first
     if doubt in cause.text:
         return cause
-    return replace(cause, text=join_sentences(cause.text, doubt))
+    return cause.extend_text(doubt)

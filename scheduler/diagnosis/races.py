@@ -34,7 +34,7 @@ def foresee_node(evidence: Evidence, run: DryRun, pod: Pod, alone: Diagnosis, be
         "Diagnose again in a minute." if behind else "",
         code="awaits-room",
         subject=owner,
-        title=f"{format_key(owner)} waits for other pods",
+        predicate="waits for other pods",
         source="simulated",
         progress=Progress.UNEXPLAINED if behind else Progress.WAITING,
     )
@@ -74,4 +74,4 @@ def mention_rivals(evidence: Evidence, run: DryRun, pod: Pod, diagnosis: Diagnos
         return diagnosis
     owners = dict.fromkeys(find_top_owner(after, get_key("Pod", rival)) for rival in rivals)
     loss = f"The room that it needs probably goes to {list_some(map(format_key, owners), 2)}."
-    return replace(diagnosis, cause=replace(cause, text=join_sentences(cause.text, loss)))
+    return replace(diagnosis, cause=cause.extend_text(loss))

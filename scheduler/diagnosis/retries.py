@@ -7,7 +7,7 @@ from itertools import chain
 from typing import NamedTuple
 
 from scheduler.analysis.cause_codes import Trait
-from scheduler.analysis.causes import Progress, RootCause, format_key
+from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import REACTION_US, Evidence, find_condition, get_created_us
 from scheduler.analysis.own_schedulers import get_scheduler_name
 from scheduler.analysis.reported import Report, find_binding_us
@@ -45,10 +45,8 @@ class _Change(NamedTuple):
 
 def _build_wait(evidence: Evidence, pod: Pod, text: str) -> RootCause:
     owner = evidence.find_owner(pod)
-    title = f"{format_key(owner)} waits for a retry"
-    return RootCause(
-        text, code="awaits-retry", subject=owner, title=title, source="simulated", progress=Progress.WAITING
-    )
+    cause = RootCause(text, code="awaits-retry", subject=owner, source="simulated", progress=Progress.WAITING)
+    return cause.replace_predicate("waits for a retry")
 
 
 def trace_queue(evidence: Evidence, pod: Pod) -> RootCause | None:

@@ -98,8 +98,9 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
         f"controller does not replace the pod: {rule}."
     )
     remedy = build_pod_deletion(pod, "so that it is recreated from the current template")
-    title = f"{format_key(key)} is stuck on a pod of an old revision"
-    return RootCause(text, code="stale-revision", subject=key, title=title, remedies=(remedy,))
+    return RootCause(
+        text, code="stale-revision", subject=key, predicate="is stuck on a pod of an old revision", remedies=(remedy,)
+    )
 
 
 def format_resume(evidence: Evidence, key: ObjectKey) -> str:
@@ -258,8 +259,7 @@ def trace_revision(
     progressing = find_condition(workload, "Progressing")
     began_us = max(filter(None, map(get_created_us, (*summary.pods, *summary.members.values()))), default=None)
     if not (progressing and progressing.status == "False") and evidence.is_recent(began_us, OPERATION_US):
-        title = f"{subject} is rolling out"
-        return RootCause(link.text, code="rollout", subject=key, title=title, progress=Progress.WAITING)
+        return RootCause(link.text, code="rollout", subject=key, predicate="is rolling out", progress=Progress.WAITING)
     events = [event for member in summary.members for event in evidence.list_warnings(member)]
     reports = [*events, *([progressing] if progressing and progressing.status == "False" else [])]
     text = f"It reports {quote(reports[0])}" if reports else "Its pods are ready, and it reports no failure."
@@ -289,7 +289,7 @@ def _check_updated_pods(evidence: Evidence, key: ObjectKey, workload: Workload, 
     if not misfit:
         return held
     advice = "Check the template, and the room for it, before the rollout goes on."
-    return replace(held, text=join_sentences(held.text, misfit), advice=advice, remedies=())
+    return replace(held.extend_text(misfit), advice=advice, remedies=())
 
 
 def _describe_misfit(state: SimulationState, key: ObjectKey, workload: Workload, pods: list[Pod]) -> str:

@@ -63,11 +63,10 @@ class ShortGangs:
         moves.remove(room.placed if room else ())
         cause = self._evidence.follow(gang.key)
         if cause is None or not cause.progress.is_problem:
-            title = f"{format_key(gang.key)} cannot start"
-            cause = RootCause(*shortfall, code="gang", subject=gang.key, title=title, source="simulated")
+            cause = RootCause(*shortfall, code="gang", subject=gang.key, predicate="cannot start", source="simulated")
         if self._is_under_way(gang):
-            title = f"{format_key(gang.key)} waits for more pods or room"
-            cause = replace(cause, title=title, advice="", progress=Progress.WAITING)
+            cause = cause.replace_predicate("waits for more pods or room")
+            cause = replace(cause, advice="", progress=Progress.WAITING)
         self._causes.update((pod.key, cause) for pod in gang.members)
         if waits_in_permit(self._evidence, gang.members):
             self._holding.append((gang, cause))

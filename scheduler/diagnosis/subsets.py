@@ -1,12 +1,9 @@
 """The causes that the Adaptive strategy of a UnitedDeployment adds to those of its pods."""
 
-from dataclasses import replace
-
-from scheduler.analysis.causes import Link, Progress, RootCause, build_note, format_key
+from scheduler.analysis.causes import Link, Progress, RootCause, build_note
 from scheduler.analysis.subsets import CompositeWorkload, describe_reservation
 from scheduler.analysis.withdrawn_pods import describe_withdrawal
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.engine.formatting import join_sentences
 from scheduler.engine.uniteddeployment.ignored_fields import format_subsets
 
 
@@ -20,7 +17,7 @@ def trace_reservation(summary: WorkloadSummary, obstacle: str) -> RootCause:
 def trace_withdrawal(composite: CompositeWorkload, cause: RootCause, others: list[str]) -> RootCause:
     """Extend the cause of a withdrawn pod. `others` names the further subsets that have no room."""
     also = f"There is no room in {format_subsets(others)} either." if others else ""
-    return replace(cause, text=join_sentences(cause.text, also, describe_withdrawal(composite)))
+    return cause.extend_text(also, describe_withdrawal(composite))
 
 
 def trace_retry(composite: CompositeWorkload, subset: str) -> RootCause:
@@ -31,7 +28,7 @@ def trace_retry(composite: CompositeWorkload, subset: str) -> RootCause:
         "" if is_enough else "Diagnose again after the retry, to see whether all of them fit.",
         code="subset-retry",
         subject=key,
-        title=f"{format_key(key)} waits to retry a subset",
+        predicate="waits to retry a subset",
         source="simulated",
         progress=Progress.WAITING if is_enough else Progress.UNEXPLAINED,
     )

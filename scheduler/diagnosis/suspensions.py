@@ -35,8 +35,8 @@ def trace_suspension(evidence: Evidence, summary: WorkloadSummary) -> RootCause:
         return _trace_queue(evidence, subject, suspended, queue).prepend(link)
     if job and not held and (cause := _trace_controller(evidence, jobs or [key], job, owners)):
         return cause
-    advice, title = "Check who set spec.suspend.", f"{format_key(subject)} is suspended"
-    return RootCause(link.text, advice, code="suspended", subject=subject, title=title, progress=Progress.NOTE)
+    advice, predicate = "Check who set spec.suspend.", "is suspended"
+    return RootCause(link.text, advice, code="suspended", subject=subject, predicate=predicate, progress=Progress.NOTE)
 
 
 def _read_suspend(value: Opaque) -> object:
@@ -49,8 +49,7 @@ def _trace_queue(evidence: Evidence, key: ObjectKey, value: KubernetesObject, qu
     text = f"Kueue holds it until the queue `{queue}` admits it. The input has no Workload that says why it has not."
     advice = f"Do not resume it yourself. Read its Workload's conditions: kubectl describe workloads -n {key[1]}"
     progress = Progress.WAITING if evidence.is_recent(get_created_us(value), REACTION_US) else Progress.UNEXPLAINED
-    title = f"{format_key(key)} waits in a queue"
-    return RootCause(text, advice, code="queued", subject=key, title=title, progress=progress)
+    return RootCause(text, advice, code="queued", subject=key, predicate="waits in a queue", progress=progress)
 
 
 def _trace_controller(

@@ -69,20 +69,18 @@ def _trace_missing_claim(evidence: Evidence, pod: Pod, key: ObjectKey) -> Iterat
     cause = RootCause("", code="claim-missing", subject=key)
     if not is_omitted(evidence.state, *key):
         text, advice = f"Its claim `{key[2]}` does not exist.", "Create the claim, or correct its name."
-        yield replace(cause, text=text, advice=advice, title=f"{format_key(key)} does not exist")
+        yield replace(cause, text=text, advice=advice).replace_predicate("does not exist")
     elif not evidence.list_warnings(get_key("Pod", pod)):
-        text, title = f"Its claim `{key[2]}` is not in the input.", f"{format_key(key)} is not in the input"
+        text = f"Its claim `{key[2]}` is not in the input."
         advice = "Add the PersistentVolumeClaims to the input."
-        yield replace(cause, text=text, advice=advice, title=title)
+        yield replace(cause, text=text, advice=advice).replace_predicate("is not in the input")
 
 
 def _trace_bypassed(evidence: Evidence, claim: PersistentVolumeClaim, pod: Pod) -> RootCause:
     key, found = get_key(CLAIM, claim), claims.storage_class(evidence.state.cluster.peek_snapshot(), claim)
-    title = f"{format_key(key)} is not bound"
     if not found or found.volume_binding_mode != claims.WAIT_FOR_FIRST_CONSUMER:
-        return RootCause(
-            f"Its claim `{claim.name}` is not bound to a volume.", code="claim-unbound", subject=key, title=title
-        )
+        cause = RootCause(f"Its claim `{claim.name}` is not bound to a volume.", code="claim-unbound", subject=key)
+        return cause.replace_predicate("is not bound")
     bypass, advice = (
         "spec.nodeName bypasses the scheduler",
         "Check why it sets nodeName: a nodeSelector on kubernetes.io/hostname does not bypass the scheduler.",
@@ -96,20 +94,18 @@ def _trace_bypassed(evidence: Evidence, claim: PersistentVolumeClaim, pod: Pod) 
         f"Its claim `{claim.name}` stays unbound: it waits for the scheduler to select a node "
         f"(WaitForFirstConsumer), but {bypass}."
     )
-    return RootCause(text, advice, code="claim-bypassed", subject=key, title=title, source="simulated")
+    return RootCause(text, advice, code="claim-bypassed", subject=key, predicate="is not bound", source="simulated")
 
 
 def trace_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause | None:
     """Return why a claim has no usable volume. Return None if it has one, or waits for a pod to be scheduled."""
     state, key = evidence.state, get_key(CLAIM, claim)
-    cause = RootCause(
-        "", code="claim-unbound", subject=key, title=f"{format_key(key)} is not bound", since_us=get_created_us(claim)
-    )
+    cause = RootCause("", code="claim-unbound", subject=key, predicate="is not bound", since_us=get_created_us(claim))
     events = evidence.reports.list_events(CLAIM, claim)
     faults = [event for event in events if classify_event(event.reason).meaning is Meaning.FAULT]
     if claim.status and claim.status.phase == "Lost":
         text = f"{format_key(key)} has lost its volume `{claim.spec.volume_name}`."
-        return replace(cause, text=text, title=f"{format_key(key)} is Lost", advice=classify_event("ClaimLost").advice)
+        return replace(cause, text=text, advice=classify_event("ClaimLost").advice).replace_predicate("is Lost")
     if waiting := _trace_due_binding(evidence, cause):
         return waiting
     if claim.spec.volume_name:
@@ -145,8 +141,9 @@ def _trace_due_binding(evidence: Evidence, unbound: RootCause) -> RootCause | No
     if (volume := due.get(unbound.subject)) is None:
         return None
     text = f"Volume `{volume.name}` matches claim `{unbound.subject[2]}`. Such a pair is usually bound within 15 s."
-    title = f"{format_key(unbound.subject)} waits to be bound"
-    return replace(unbound, text=text, title=title, progress=Progress.WAITING, allows_search=False)
+    return replace(
+        unbound.replace_predicate("waits to be bound"), text=text, progress=Progress.WAITING, allows_search=False
+    )
 
 
 def _trace_absent_storage(state: SimulationState, claim: PersistentVolumeClaim, cause: RootCause) -> RootCause:
@@ -220,9 +217,7 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
     if not is_unbound or evidence.list_claim_users(*key[1:]):
         return None
     found = claims.storage_class(evidence.state.cluster.peek_snapshot(), claim)
-    cause = RootCause(
-        "", code="claim-unbound", subject=key, title=f"{format_key(key)} is not bound", since_us=get_created_us(claim)
-    )
+    cause = RootCause("", code="claim-unbound", subject=key, predicate="is not bound", since_us=get_created_us(claim))
     if waiting := _trace_due_binding(evidence, cause):
         return waiting
     if found and found.volume_binding_mode == claims.WAIT_FOR_FIRST_CONSUMER:
@@ -259,10 +254,9 @@ def _quote_fault(cause: RootCause, event: Report) -> RootCause:
     known, subject = classify_event(event.reason), format_key(cause.subject)
     text, match = f"{subject} reports {quote(event)}", match_signature(event.message)
     return replace(
-        cause,
+        cause.replace_predicate(known.summary),
         text=text,
         code="claim-failed",
-        title=f"{subject} {known.summary}",
         advice=match[0].advice if match else known.advice,
     )
 
@@ -334,10 +328,9 @@ def trace_resize(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause 
         )
         is_recent = evidence.is_recent(condition.at_us, STARTUP_US) and not events
         advice = "Check the CSI driver's resizer. Some drivers finish only when a pod mounts the volume anew."
-        progress, title = Progress.WAITING if is_recent else Progress.STUCK, f"{format_key(key)} is being resized"
-        return RootCause(
-            text, advice, code="claim-resize", subject=key, title=title, progress=progress, since_us=condition.at_us
-        )
+        progress, predicate = Progress.WAITING if is_recent else Progress.STUCK, "is being resized"
+        cause = RootCause(text, advice, code="claim-resize", subject=key, progress=progress, since_us=condition.at_us)
+        return cause.replace_predicate(predicate)
     return None
 
 
@@ -346,12 +339,12 @@ def trace_attachment(evidence: Evidence, attachment: VolumeAttachment) -> RootCa
     status, key = read_field(attachment.status, dict[str, Any], {}), _get_volume_key(attachment)
     for field, verb in (("detachError", "detached from"), ("attachError", "attached to")):
         if message := read_field(status.get(field), dict[str, Any], {}).get("message"):
-            title = f"{format_key(key)} cannot be {verb} `{attachment.spec.node_name}`"
-            text, match = f"{title}: {quote(Report('', '', str(message)))}", match_signature(str(message))
+            predicate = f"cannot be {verb} `{attachment.spec.node_name}`"
+            error, match = quote(Report("", "", str(message))), match_signature(str(message))
             advice = f"Check the disk in the storage system, and the log of the driver `{attachment.spec.attacher}`."
             advice = match[0].advice if match else advice
             code = "detach-error" if field == "detachError" else "attach-error"
-            return RootCause(text, advice, code=code, subject=key, title=title)
+            return RootCause("", advice, code=code, subject=key, predicate=predicate).expand_title(error, ": ")
     return None
 
 
@@ -469,5 +462,6 @@ def trace_claim_deletion(evidence: Evidence, claim: PersistentVolumeClaim) -> Ro
         remedies.insert(
             0, build_patch_remedy(evidence.state, title, ("PersistentVolume", "", volume), puts, "low", then)
         )
-    title = f"{format_key(key)} is Terminating but in use"
-    return RootCause(text, code="claim-in-use", subject=key, title=title, remedies=tuple(remedies))
+    return RootCause(
+        text, code="claim-in-use", subject=key, predicate="is Terminating but in use", remedies=tuple(remedies)
+    )

@@ -34,7 +34,6 @@ def trace_eviction(evidence: Evidence, api: EvictionApi, pod: Pod) -> RootCause 
         return RootCause(text, code="overlapping-budgets", subject=key, title=title, remedies=remedies)
     healthy, required, expected = count_budget(state, budgets[0])
     refusal = f"{format_key(key)} refuses the eviction of `{pod.key}`: {healthy} healthy, {required} required"
-    title = f"{format_key(key)} allows no eviction"
     condition = find_condition(budgets[0], "DisruptionAllowed")
     if condition and condition.reason == "SyncFailed":
         text = f"{format_key(key)} refuses the eviction of `{pod.key}`, as it reports {quote(condition)}"
@@ -47,7 +46,7 @@ def trace_eviction(evidence: Evidence, api: EvictionApi, pod: Pod) -> RootCause 
         if cause and is_ready(state, pod):
             return cause.prepend(Link(f"{refusal}. It waits for the other replicas.", subject=key))
         text = f"{refusal}." + ("" if is_ready(state, pod) else " It protects this pod although the pod is not ready.")
-    return RootCause(text, code="budget", subject=key, title=title, remedies=remedies)
+    return RootCause(text, code="budget", subject=key, predicate="allows no eviction", remedies=remedies)
 
 
 def count_budget(

@@ -228,8 +228,7 @@ class ProblemReport:
         if len(findings) == 1:
             finding, cause = findings[0], findings[0].cause
             advice = self._list_advice(finding)[:1] if cause.advice or cause.remedies else []
-            title = [] if cause.detail.startswith(format_key(cause.subject)) else texts
-            texts = [*title, finding.describe_briefly(), *(line.text for line in advice)]
+            texts += [finding.describe_briefly(), *(line.text for line in advice)]
         more = f"And {len(findings) - _MAX_NAMED:,} more (--all)." if len(findings) > _MAX_NAMED else ""
         return format_plain(join_sentences(f"{label}:", *texts, more)) if findings else ""
 

@@ -2,13 +2,14 @@
 
 import ast
 import json
+import re
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from scheduler.analysis.cause_codes import CAUSE_GROUPS, CauseType
-from scheduler.analysis.causes import RootCause
+from scheduler.analysis.causes import Link, RootCause
 from scheduler.analysis.reasons import CONTAINER_REASONS, EVENT_REASONS, FAILURE_REASONS, NODE_CONDITIONS, Meaning
 from scheduler.analysis.reported import BEFORE_BINDING
 from scheduler.analysis.signatures import SIGNATURES
@@ -270,8 +271,20 @@ def test_cluster_produces_its_code(capsys, tmp_path, code):
     ran = run(capsys, "diagnose", *written(tmp_path, CLUSTERS[code]), "-o", "json")
     assert ran.out, ran.err
     assert code in [finding["code"] for finding in json.loads(ran.out)["findings"]]
+    brief = run(capsys, "diagnose", *written(tmp_path, CLUSTERS[code]), "--all").out
     for finding in json.loads(ran.out)["findings"]:
-        assert not RootCause(finding["chain"][-1]["text"], title=finding["title"]).detail.startswith(finding["title"])
+        assert not re.search(rf"^ +{re.escape(finding['title'])}([.:]|, so)", brief, re.MULTILINE)
+
+
+def test_a_cause_keeps_its_predicate_and_detail_only_while_they_match_its_title_and_text():
+    cause = RootCause("", subject=("Node", "", "n1"), predicate="is cordoned", path=(Link("It waits."),))
+    assert (cause.title, cause.expand_title().detail) == ("Node `n1` is cordoned", "It waits.")
+    cause = cause.expand_title("it takes no pods.", ", so ").extend_text("It is empty.")
+    assert cause.text == "Node `n1` is cordoned, so it takes no pods. It is empty."
+    assert cause.detail == "It takes no pods. It is empty."
+    renamed = replace(cause, title="A drain is blocked")
+    assert (renamed.predicate, renamed.detail) == ("", cause.text)
+    assert replace(cause, text="It is full.").detail == "It is full."
 
 
 def test_a_code_of_another_program_gets_the_default_row():

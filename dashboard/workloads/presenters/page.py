@@ -4,7 +4,6 @@ from collections.abc import Collection, Iterator, Sequence
 
 from scheduler.analysis.availability import CoveringBudget
 from scheduler.analysis.cause_codes import Trait
-from scheduler.analysis.causes import format_key
 from scheduler.analysis.health import Health, describe_replicas
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
@@ -21,10 +20,7 @@ def select_findings(audit: Audit, keys: Collection[ObjectKey]) -> list[Finding]:
 
 
 def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
-    cause = _name_cause(workload, findings)
-    if cause.startswith(subject := f"{format_key(workload.key)} "):
-        cause = f"It {cause.removeprefix(subject)}"
-    return f"`{format_name(workload.key)}` {write_predicate(workload, cause)}"
+    return f"`{format_name(workload.key)}` {write_predicate(workload, _name_cause(workload, findings))}"
 
 
 def write_predicate(workload: WorkloadSummary, cause: str = "") -> str:
@@ -52,11 +48,13 @@ def _name_cause(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
         if not finding.status.is_problem and workload.health is Health.WHOLE and not workload.suspended:
             continue
         own = next((symptom for symptom in finding.symptoms if symptom.subject == workload.key), finding.symptoms[0])
-        title = finding.title
+        title = f"It {finding.predicate}" if workload.key in finding.named else finding.title
         if own.subject != finding.symptoms[0].subject:
             title = own.cause.title
             if own.cause.has(Trait.CONFLICT):
                 title = f"It cannot be scheduled: {title}"
+            elif own.cause.predicate and own.cause.subject == workload.key:
+                title = f"It {own.cause.predicate}"
         return f"{title.rstrip('.')}."
     return ""
 
