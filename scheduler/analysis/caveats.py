@@ -84,8 +84,8 @@ class Caveat(Struct, frozen=True, omit_defaults=True):
 
     `text` is whole sentences or, for what was not checked, a noun phrase. A blocker's is about its subject, and `node`
     is where a blocking pod runs. If it names an `option`, `text` has the flag, and `parts` has a `Mention` instead.
-    A blocker's `clause` is what a heading says, by default its first part, and is not exported. It has a full stop only
-    if it is the first sentence of `text`.
+    A blocker's `clause` is what a heading says, by default its first part. If that is a sentence, `sequel` has those
+    after it. `is_told`: the summary or a workload's cause has it among other sentences. These are not exported.
     """
 
     code: str
@@ -96,11 +96,14 @@ class Caveat(Struct, frozen=True, omit_defaults=True):
     option: str = ""
     parts: Parts = ()
     clause: str = ""
+    sequel: str = ""
+    is_told: bool = False
 
     @classmethod
     def blocker(cls, code: str, subject: ObjectKey, *parts: TextPart, node: str = "", clause: str = "") -> Self:
         clause = clause or format_parts(parts[:1])
-        return cls(code, Level.BLOCKER, "", ObjectName(*subject), node, clause=clause)._fill(parts)
+        sequel = format_parts(parts[1:]).strip() if clause.endswith(".") else ""
+        return cls(code, Level.BLOCKER, "", ObjectName(*subject), node, clause=clause, sequel=sequel)._fill(parts)
 
     @classmethod
     def unknown(cls, code: str, *parts: TextPart, subject: ObjectKey | None = None) -> Self:

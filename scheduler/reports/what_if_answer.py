@@ -2,17 +2,18 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from itertools import chain
 from typing import Literal, NamedTuple
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.health import format_replicas
 from scheduler.compat.stored_results import find_settling, is_lack_of_room, omit_merge_note
-from scheduler.engine.formatting import count, format_name, join_sentences, join_words
+from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.tables import Name
 from scheduler.reports.what_if import format_fewest, format_room, get_down_seconds, name_briefly
-from scheduler.what_if.headings import describe_time_down, format_duration
+from scheduler.what_if.headings import describe_time_down, format_duration, format_reason
 from scheduler.what_if.result import (
     FAILING,
     NOT_SELECTED,
@@ -89,7 +90,8 @@ class ShortAnswer:
 
     `groups` has the worst first. `conditions` are the unknowns and assumptions that decide the verdict. `before` says
     how the state that is compared with differs from the snapshot, or is "". `caveat` follows the words "Not checked"
-    in one line, and `caveats` has everything that was not checked or was assumed, in full.
+    in one line, and `caveats` has everything that was not checked or was assumed, in full. `sequels` maps each cause
+    that starts with `reason` to its other sentences.
     """
 
     verdict: Verdict
@@ -101,6 +103,7 @@ class ShortAnswer:
     before: str
     caveat: str
     caveats: list[str]
+    sequels: dict[str, str] = field(default_factory=dict, compare=False)
 
     @property
     def heading(self) -> str:
@@ -125,7 +128,16 @@ def build_short_answer(result: Result) -> ShortAnswer:
         _describe_before(result, caveats),
         "; ".join(unchecked[:_MAX_CAVEATS]) + more,
         [*result.not_checked, *result.assumptions],
+        dict(_list_sequels(result, caveats)),
     )
+
+
+def _list_sequels(result: Result, caveats: list[Caveat]) -> Iterator[tuple[str, str]]:
+    reason = result.get_summary().reason
+    yield from ((f"{reason}.", ""), (f"{capitalize(reason)}.", ""))
+    for cause in chain[Caveat | WorkloadResult](caveats, result.workloads):
+        if reason and cause.sequel and cause.clause and format_reason(cause.clause) == reason:
+            yield f"{cause.clause} {cause.sequel}", cause.sequel
 
 
 def _group_blockers(result: Result, caveats: list[Caveat]) -> Iterator[Group]:
@@ -269,11 +281,10 @@ def _write_note(row: WorkloadResult, fate: str) -> str:
 def _list_conditions(result: Result, caveats: list[Caveat]) -> Iterator[str]:
     """Yield what decides the verdict, unless the summary or a workload's cause has it already."""
     yield from (f"With this fix: {title}." for title in result.baseline.fixes)
-    rows = {row.key: row for row in result.workloads if row.status == "unknown"}
-    for caveat in select_level(caveats, Level.UNKNOWN):
-        row = rows.get(caveat.subject.key) if caveat.subject else None
-        if caveat.text not in result.summary and not (row and caveat.text.removeprefix(f"{row.title}: ") in row.cause):
-            yield caveat.text
+    rows = [row for row in result.workloads if row.status == "unknown"]
+    told = {result.split_summary()[2], *(f"{row.title}: {row.cause}" for row in rows)}
+    doubts = select_level(caveats, Level.UNKNOWN)
+    yield from (caveat.text for caveat in doubts if not caveat.is_told and caveat.text not in told)
     if not result.condition and (new_nodes := result.describe_new_nodes()):
         yield f"This assumes that {new_nodes}."
     codes = [*_DECIDING, *(_DECIDING_IF_OK if result.verdict == "ok" else ())]

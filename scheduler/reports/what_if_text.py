@@ -59,8 +59,8 @@ def _list_groups(answer: ShortAnswer, most: int = _MAX_GROUPS, spare: int = 1) -
     """
     shown = most + spare * (len(answer.groups) <= most + spare)
     for number, group in enumerate(answer.groups[:shown]):
-        is_repeated = not number and f"{group.cause.lower()} ".startswith(f"{answer.reason.lower()}. ")
-        yield f"{group.label}: {_name_members(group.members)}", group.cause[(len(answer.reason) + 2) * is_repeated :]
+        cause = group.cause if number else answer.sequels.get(group.cause, group.cause)
+        yield f"{group.label}: {_name_members(group.members)}", cause
     for is_harmed, label in ((True, " with problems"), (False, "")):
         groups = (group for group in answer.groups[shown:] if (group.tone != "ok") == is_harmed)
         if rest := [member for group in groups for member in group.members]:

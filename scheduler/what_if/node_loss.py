@@ -18,6 +18,7 @@ from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.node_conditions import (
+    EVICTIONS_STOP,
     OUT_OF_SERVICE,
     UNREACHABLE,
     ZoneHealth,
@@ -156,7 +157,7 @@ def find_stranding(state: SimulationState, zones: ZoneHealth, pod: Pod) -> Failu
 
 def _explain_not_evicted(zones: ZoneHealth, node: Node, pod: Pod) -> Failure | None:
     if why_not := zones.find_interval(zone := get_zone_key(node))[1]:
-        return Failure(why_not, "" if zones.is_all_down else zones.describe(zone))
+        return Failure(why_not) if zones.is_all_down else Failure.join(zones.describe(zone), EVICTIONS_STOP)
     taint = find_unready_taint(node.taints) or _UNREACHABLE_TAINT
     seconds = measure_toleration(pod, [taint])
     if seconds is None or seconds > MAX_WAIT_SECONDS:

@@ -52,8 +52,7 @@ class Preemptions:
                 f"PodDisruptionBudget {broken.budget} does not hold ({broken.healthy:,} healthy, {broken.required:,} "
                 "needed): preemption honours a budget only if it can.",
             )
-        row.cause = join_sentences(row.cause, text)
-        row.explanation = join_sentences(row.explanation, text)
+        row.extend_cause(text)
         if names_preemptors and row.lacks_room and len(victims) >= row.pending:
             budget = ", against a PodDisruptionBudget" if broken else ""
             row.reason = f"preemption by {list_some(map(format_name, preemptors), 1)}{budget}"

@@ -18,7 +18,7 @@ from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.compat.stored_results import parse_summary
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, count
+from scheduler.engine.formatting import age, count, join_sentences
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.described import UNKNOWN_OWNER
 from scheduler.what_if.amendment import Amendment
@@ -96,6 +96,7 @@ class WorkloadResult(Subject):
     pending: int = 0  # its pods without a node at the end
     lacks_room: bool | UnsetType = UNSET  # set if its `reason` is that the nodes are full; not exported
     clause: str | UnsetType = UNSET  # its `Failure.clause`; not exported
+    sequel: str | UnsetType = UNSET  # the sentences of `explanation` after `clause`; not exported
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
@@ -142,18 +143,22 @@ class WorkloadResult(Subject):
         self.cause, self.cause_parts = format_parts(parts), keep_parts(*parts)
         return self
 
+    def extend_cause(self, text: str) -> None:
+        self.cause, self.explanation = join_sentences(self.cause, text), join_sentences(self.explanation, text)
+        self.sequel = join_sentences(self.sequel or "", text) or UNSET
+
     def mark_unknown(self, caveat: Caveat) -> Caveat:
         """Make the caveat the cause of an unknown outcome, and return it as one about this workload."""
         self.status, self.reason, self.explanation = "unknown", "", ""
         self.set_cause(*caveat.list_parts())
-        return caveat.attribute(self.key)
+        return replace(caveat.attribute(self.key), is_told=True)
 
 
 class Failure(NamedTuple):
     """Why a workload fails, as the fields of a `WorkloadResult`.
 
-    `clause` is what a heading says, unless that is `reason` or all of `cause`. It has a full stop only if it is the
-    first sentence of `cause`.
+    `clause` is what a heading says, unless that is `reason` or all of `cause`. If it is the first sentence of
+    `cause`, `sequel` has the others.
     """
 
     cause: str
@@ -161,15 +166,20 @@ class Failure(NamedTuple):
     reason: str = ""
     explanation: str = ""
     lacks_room: bool = False
+    sequel: str = ""
 
     @classmethod
     def quote(cls, clause: str, detail: object) -> Self:
         return cls(f"{clause}: {detail}.", clause)
 
+    @classmethod
+    def join(cls, clause: str, sequel: str) -> Self:
+        return cls(join_sentences(clause, sequel), clause, sequel=sequel)
+
     def copy_to(self, row: WorkloadResult) -> None:
         row.cause, row.reason, row.explanation = self.cause, self.reason, self.explanation or self.cause
         row.clause = self.clause or (UNSET if self.reason else self.cause)
-        row.lacks_room = self.lacks_room or UNSET
+        row.lacks_room, row.sequel = self.lacks_room or UNSET, self.sequel or UNSET
 
 
 class ObjectProblem(Subject):
@@ -521,7 +531,7 @@ def omit_unexported(stored: dict[str, Any]) -> dict[str, Any]:
     return {
         key: list(map(omit_unexported, value)) if key in ("domains", "workloads", "caveats") else value
         for key, value in stored.items()
-        if key not in ("sections", "lacks_room", "clause")
+        if key not in ("sections", "lacks_room", "clause", "sequel", "is_told")
     }
 
 

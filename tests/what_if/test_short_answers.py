@@ -2,8 +2,10 @@
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 
 from scheduler.analysis.availability import assess_availability
+from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.notices import Coverage, build_omission
 from scheduler.reports.what_if_answer import build_short_answer
@@ -12,9 +14,10 @@ from scheduler.reports.what_if_text import format_markdown, format_table
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.comparison import compare_states
+from scheduler.what_if.headings import describe_failure
 from scheduler.what_if.nodes import set_cordon
 from scheduler.what_if.question import Question, Release
-from scheduler.what_if.result import Result
+from scheduler.what_if.result import Failure, Result, WorkloadResult
 from tests.what_if.asking import ask, find, load
 from tests.what_if.manifests import KEY, SCRATCH, ZONE, budget, deployment, node, pod, running, workload, zoned_nodes
 from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
@@ -23,6 +26,27 @@ from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 def list_groups(result):
     groups = build_short_answer(result).groups
     return [(group.label, [f"{member.name} {member.note}".strip() for member in group.members]) for group in groups]
+
+
+def test_the_first_group_does_not_repeat_the_sentence_of_the_heading():
+    row = WorkloadResult("Deployment", "default", "web", 2, 1, 2, "degraded")
+    Failure.join("The rollout does not finish.", "A quota is full.").copy_to(row)
+    row.extend_cause("It loses 1 pod.")
+    result = Result("fails", workloads=[row])
+    text = format_table(result.record_summary(describe_failure(result, "The release")))
+    assert text.lower().count("the rollout does not finish") == 1
+    assert "A quota is full. It loses 1 pod." in text
+
+
+def test_a_doubt_that_is_the_cause_of_a_row_is_no_condition():
+    row = WorkloadResult("Deployment", "default", "web", 2, 1, 2)
+    doubt = row.mark_unknown(Caveat.unknown("admission", "A webhook may refuse it."))
+    other = Caveat.unknown("admission", "A policy was not read.")
+    merged = replace(row, cause=f"ReplicaSet web-1 (unknown): {row.cause}")
+    for shown, stored in ((merged, doubt), (row, replace(doubt, is_told=False))):
+        result = Result("unknown", "The outcome is unknown.", workloads=[shown])
+        result.set_caveats([stored, other])
+        assert build_short_answer(result).conditions == [other.text]
 
 
 def test_a_blocked_drain_counts_the_blocked_nodes_and_gives_the_cause_once_before_the_fix():

@@ -19,6 +19,9 @@ UNREADY_TAINTS = {"False": "node.kubernetes.io/not-ready", "Unknown": UNREACHABL
 """The key of a node's taints, by the status of its Ready condition."""
 NODE_SECONDS, SLOW_NODE_SECONDS = 10, 100  # --node-eviction-rate and --secondary-node-eviction-rate, inverted
 UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --large-cluster-size-threshold
+EVICTIONS_STOP = (
+    f"From 55% of at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, so its pods are not replaced."
+)
 _EXCLUDED = "node.kubernetes.io/exclude-disruption"
 _CORDONED = "spec.unschedulable"
 _CAUSES = {
@@ -130,7 +133,4 @@ class ZoneHealth:
             return NODE_SECONDS, ""
         if size > LARGE_ZONE_NODES:
             return SLOW_NODE_SECONDS, ""
-        return 0, (
-            f"{self.describe(zone)} From 55% of at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, "
-            "so its pods are not replaced."
-        )
+        return 0, f"{self.describe(zone)} {EVICTIONS_STOP}"

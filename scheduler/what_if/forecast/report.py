@@ -1,6 +1,8 @@
 """Completes the result of a forecast for the Compare page."""
 
-from scheduler.analysis.caveats import Caveat
+from msgspec.structs import replace
+
+from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.engine.formatting import strip_markup
 from scheduler.what_if.assessment import list_all_workloads, list_short
 from scheduler.what_if.drawn_nodes import record_nodes
@@ -26,6 +28,8 @@ def complete_result(pair: RunPair, outcome: EditOutcome) -> Result:
     heading, details = strip_markup(outcome.heading), strip_markup(outcome.details)
     if outcome.heading in list_caveat_texts(result):  # a doubt can have several sentences
         heading, details = "The outcome is unknown", strip_markup(outcome.text)
+    if (doubts := select_level(result.caveats, Level.UNKNOWN)) and not (outcome.is_cut_short or pair.undecided):
+        result.caveats[result.caveats.index(doubts[0])] = replace(doubts[0], is_told=True)  # see `list_caveat_texts`
     result.verdict = outcome.verdict
     result.record_summary(Summary(heading.removesuffix(".")).add(details))
     result.workloads = merge_by_owner(list_all_workloads(pair.baseline, result.workloads))

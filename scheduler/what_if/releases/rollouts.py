@@ -36,8 +36,6 @@ from scheduler.what_if.result import Failure, Result
 from scheduler.what_if.unchecked import judge_later_effects
 from scheduler.what_if.unknowns import judge_new_webhook, judge_obstacle
 
-_UNFINISHED = "The rollout does not finish."
-
 
 def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None = None) -> Iterator[Caveat]:
     """Fail the workloads whose old pods are still there, and check the release as a whole."""
@@ -63,7 +61,7 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
                 if caveat := judge_obstacle(state, obstacle) or judge_new_webhook(assessment.run, obstacle):
                     yield caveat.attribute(assessment.find_owner(key))
                 else:
-                    assessment.failures[key] = Failure(f"{_UNFINISHED} {cause}", _UNFINISHED)
+                    assessment.failures[key] = Failure.join("The rollout does not finish.", cause)
     yield from judge_release(assessment, release, tool or Tool())
     for key in assessment.required:
         for rescaling in find_rescalings(before, state, key) if before.cluster.get(*key) else ():
@@ -86,8 +84,7 @@ def explain_self_blocking(assessment: Assessment, result: Result) -> None:
         if (replicas := assessment.counts[one.controller]).pending:
             pod = choose_pending(assessment.run.after, replicas)
             for cause in trace_rollout(assessment.run.after, pod):
-                one.cause += f" {strip_markup(cause.text)}"
-                one.explanation += f" {strip_markup(cause.text)}"
+                one.extend_cause(strip_markup(cause.text))
 
 
 def _explain_refused_update(state: SimulationState, key: ObjectKey) -> Failure | None:

@@ -210,6 +210,11 @@ def test_the_page_has_the_cause_and_the_fixes_of_problems(browser):
     assert f"/c/c/problems/{row.finding.id}/fix/" in response.text
 
 
+def test_a_heading_says_it_only_for_the_workload_alone(browser):
+    create(*running(deployment("web", 1, cpu="9"), ""), *running(deployment("xyz", 1, cpu="9"), ""))
+    assert "It and" not in browser.get(WEB).context["heading"]
+
+
 def test_scaling_to_the_same_number_writes_nothing(operator):
     cluster = create(*build_web("a1"))
     response = operator.post(f"{WEB}scale/", {"replicas": "1"}, follow=True)
