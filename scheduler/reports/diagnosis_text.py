@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Remedy, format_key
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.analysis.node_bricks import (
@@ -228,7 +229,8 @@ class ProblemReport:
         if len(findings) == 1:
             finding, cause = findings[0], findings[0].cause
             advice = self._list_advice(finding)[:1] if cause.advice or cause.remedies else []
-            texts += [finding.describe_briefly(), *(line.text for line in advice)]
+            is_prediction = cause.has(Trait.NODE_COMING) and cause.source == "simulated"  # its text says the same
+            texts = [*([] if is_prediction else texts), finding.describe_briefly(), *(line.text for line in advice)]
         more = f"And {len(findings) - _MAX_NAMED:,} more (--all)." if len(findings) > _MAX_NAMED else ""
         return format_plain(join_sentences(f"{label}:", *texts, more)) if findings else ""
 
