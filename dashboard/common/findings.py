@@ -1,11 +1,11 @@
 """Presents a finding for `problems/_finding_body.html`: its cause chain, what it affects and its fixes."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from scheduler.analysis.causes import Link, Remedy
+from scheduler.analysis.causes import NO_SUBJECT, Link, Remedy
 from scheduler.diagnosis.findings import Finding, Symptom
-from scheduler.diagnosis.suggestions import can_simulate
+from scheduler.diagnosis.suggestions import can_simulate, is_fixed_as_one
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.advice import list_advice
@@ -61,20 +61,47 @@ class FindingView:
     @property
     def leads_with_advice(self) -> bool:
         """Whether the cause's advice comes first, because the best remedy is only a workaround."""
-        return bool(self.next_step and self.remedies) and self.remedies[0].is_workaround
+        return bool(self.next_step) and any(fix.is_workaround for fix in self.remedies[:1])
 
     @property
     def unfolded_remedies(self) -> int:
-        """How many remedies are in view: the best, and a second if it is of another kind and may help."""
+        """How many remedies lead: the best, and a second if it is of another kind and may help."""
         return 1 + any(remedy.works is not False and not remedy.is_extra for remedy in self.remedies[1:2])
 
     @property
+    def has_no_fix(self) -> bool:
+        is_searched = not self.is_deferred and (self.finding.may_find_fixes or bool(self.remedies))
+        return is_searched and all(remedy.works is False for remedy in self.remedies)
+
+    @property
     def chain(self) -> list[Step]:
+        """The links, without one that the root cause repeats."""
         steps = []
-        for link in self.finding.chain:
+        *links, root = self.finding.chain
+        for link in (*(link for link in links if link.text not in root.text), root):
             before, name, after = link.text.partition(f"`{format_name(link.subject)}`")
             steps.append(Step(link, before, after) if name and link.subject[2] else Step(link, link.text, None))
         return steps
+
+    @property
+    def short_chain(self) -> list[Step]:
+        """The chain below a row that states the cause. It only names that cause, and is empty if it adds nothing."""
+        *steps, root = self.chain
+        cause, row = self.finding.cause, self.finding.describe_briefly()
+        if all(link.text in row or self._restates_title(link) for link in cause.path):
+            return []
+        name = Step(root.link, f"{cause.subject[0]} ", "") if cause.subject[2] else Step(root.link, cause.title, None)
+        return [*(step for step in steps if step.link.text not in row), name]
+
+    def _restates_title(self, link: Link) -> bool:
+        """Return whether the link only says that the node of the title keeps a pod out."""
+        cause = self.finding.cause
+        return cause.is_node_fault and link.subject == NO_SUBJECT and f"`{cause.subject[2]}`" in link.text
+
+    @property
+    def undrawn_links(self) -> list[Link]:
+        """The links that a row without a chain leaves to its evidence."""
+        return [] if self.short_chain else list(filter(self._restates_title, self.finding.chain))
 
     @property
     def pending_example(self) -> tuple[ObjectKey, str] | None:
@@ -111,7 +138,16 @@ class FindingView:
 def present_finding(finding: Finding, context: str, number: int = 0, tried: list[Remedy] | None = None) -> FindingView:
     """`context` is the kubeconfig context for the commands. `tried` has the remedies with their simulated results."""
     remedies = [remedy.add_context(context) for remedy in (finding.cause.remedies if tried is None else tried)]
+    remedies = [_name_workload(finding, remedy) for remedy in remedies]
     return FindingView(finding, number, remedies, tried is None and can_simulate(finding))
+
+
+def _name_workload(finding: Finding, remedy: Remedy) -> Remedy:
+    """Say whose pods a searched fix was tried for, if the finding has others too."""
+    has_others = any(symptom.affected and symptom.subject != remedy.workload for symptom in finding.symptoms)
+    if not (remedy.pod and has_others) or is_fixed_as_one(finding):
+        return remedy
+    return replace(remedy, short_result=f"`{remedy.workload[2]}`: {remedy.short_result}")
 
 
 def present_findings(findings: list[Finding], context: str) -> list[FindingView]:

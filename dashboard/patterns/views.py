@@ -22,10 +22,16 @@ from dashboard.pods.schemas import Part, Versus
 from dashboard.profiles.arguments import build_argument_groups
 from dashboard.profiles.presets import STRATEGY, list_presets
 from dashboard.queue.presenters.chart import build_queue_chart
+from scheduler.analysis.causes import Remedy
 from scheduler.engine.profile import Profiles
 from scheduler.models import Cluster
 from scheduler.selectors.queue_counts import QueueCounts
 
+_FIXES = (
+    Remedy("Uncordon `node-069`", commands=("kubectl uncordon node/node-069",), result="2 of 2 fit.", works=True),
+    Remedy("Make the spread a preference", result="5 of 5 fit.", works=True).add_drawbacks(["3 would share a zone."]),
+    Remedy("Raise its priority to **1,000**", result="No victims were found.", works=False),
+)
 SECONDS = (0, 4, 8, 12, 30, 34, 40)
 COUNTS = (
     (1, 1, 1, 1, 0, 1, 0),
@@ -126,6 +132,7 @@ def patterns(request: HttpRequest) -> HttpResponse:
         steps=STEPS,
         report=REPORT,
         versus=VERSUS,
+        fixes=_FIXES,
         cards=[(text, row | {"clock": "00:04:10.000"}) for text, row in CARDS],
         lesson=lesson,
         tiles=tiles,

@@ -205,6 +205,7 @@ class TriedFix(TypedDict):
     drawbacks: list[str]  # the risks that make it a workaround
     replicas: FixReplicas | None
     added_nodes: list[AddedNode]
+    html: str  # its line on a page
 
 
 class Fixes(TypedDict):

@@ -82,7 +82,8 @@ def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpRespon
     found = find_finding(cluster, finding)
     row = found and present_finding(found, get_context(cluster.pk), tried=get_remedies(cluster, found))
     context = {"row": row, "cluster": cluster, "may_try": may_try(request, cluster)}
-    return render(request, "problems/fixes.html", context | {"fix_query": f"event={cluster.seq}&finding={finding}"})
+    query = f"event={cluster.seq}&finding={finding}&remedy="
+    return render(request, "problems/fixes.html", context | {"fix_query": query})
 
 
 @past_view

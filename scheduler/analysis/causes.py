@@ -10,6 +10,7 @@ from hashlib import sha256
 from typing import Any, Literal, Self, TypeAlias
 
 from scheduler.analysis.cause_codes import CauseType, SearchRole, Trait, get_cause_type
+from scheduler.analysis.changed_fields import describe_changed_fields
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.engine.formatting import capitalize, join_sentences, strip_markup
 from scheduler.engine.framework.fixes.change import Clone, Delete, Fix, Patch
@@ -68,6 +69,8 @@ class Remedy:
     `fix` does instead. `workload` is the top-level workload that it was tried for.
     A workaround leaves the cause alone or makes something worse, which `drawbacks` say.
     `summary` has the change and its main cost in one line, or is "" if the title says enough.
+    `short_result` has the result in a few words, or is "" if `result` is short already.
+    `abridgement` has a part of the title, and what stands for it in one line.
     A recovery needs a failed node to come back. A short answer leaves out an extra, and commands that delete data.
     """
 
@@ -91,6 +94,8 @@ class Remedy:
     _original_id: str = field(default="", compare=False)
     scales_down: bool = False
     raises_priority: bool = False
+    short_result: str = field(default="", compare=False)
+    abridgement: tuple[str, str] = field(default=("", ""), compare=False)
 
     def __hash__(self) -> int:
         return hash((self.title, self.commands))  # edits can hold mappings
@@ -108,6 +113,18 @@ class Remedy:
     def is_playable(self) -> bool:
         """Whether a branch can show its result."""
         return self.workload != NO_SUBJECT
+
+    @property
+    def short_title(self) -> str:
+        """The title for one line. One that the cause gave it stays whole, because it may have a condition."""
+        if self.fix and self.fix.short_title and self.fix.title == self.title:
+            return self.fix.short_title
+        return self.title.replace(*self.abridgement)
+
+    @property
+    def changed_fields(self) -> str:
+        """What it changes, in a few words. A recovery's edits only imitate the node's return, so it has none."""
+        return "" if self.is_recovery else describe_changed_fields(self.fix.edits if self.fix else self.edits)
 
     def add_drawbacks(self, texts: Sequence[str]) -> Self:
         """Return the remedy as a workaround with these drawbacks, or unchanged if there are none."""

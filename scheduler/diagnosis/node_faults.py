@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from scheduler.analysis.causes import Remedy, RootCause
 from scheduler.analysis.evidence import REACTION_US
-from scheduler.engine.formatting import list_names
+from scheduler.engine.formatting import count, list_names
 
 _MAX_WITH_COMMANDS = 3
 
@@ -45,6 +45,7 @@ def _join_remedies(remedies: Sequence[Remedy], other_names: str) -> Remedy:
     return replace(
         first,
         title=f"{first.title}. Likewise for {other_names}",
+        abridgement=(f"for {other_names}", f"for {count(len(remedies) - 1, 'other node')}"),
         risks=tuple(dict.fromkeys(risk for remedy in remedies for risk in remedy.risks)),
         commands=tuple(command for remedy in remedies for command in remedy.commands) if is_few else first.commands,
         edits=tuple(edit for remedy in remedies for edit in remedy.edits),

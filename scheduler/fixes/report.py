@@ -53,7 +53,25 @@ def build_remedy(tried: Tried) -> Remedy:
         drawbacks=drawbacks,
         scales_down=tried.fix.kind == FEWER_REPLICAS,
         raises_priority=tried.fix.kind == RAISE_PRIORITY,
+        short_result=_describe_result_briefly(tried),
     )
+
+
+def _describe_result_briefly(tried: Tried) -> str:
+    """Say what fits, with every condition of that and the pods that it preempts."""
+    result = tried.result
+    if result.outcome == "unfinished":
+        return "Inconclusive."
+    if result.fits and result.is_placement and len(result.nodes) > 1:
+        return f"{len(result.nodes):,} pods on {count(len(set(result.nodes)), 'node')}."
+    if not (result.fits and result.node) or result.is_placement:
+        return f"{describe_result(tried).removesuffix('.')}."
+    added, replicas = describe_added(result.scaling.added), result.replicas
+    lead = "Fits" if added else f"Fits on `{result.node}`"
+    if replicas and replicas.desired > 1:
+        lead = f"{replicas.scheduled:,} of {replicas.desired:,} fit"
+    parts = (f"{lead} if {added}" if added else lead, _describe_victims(result.preempted), _describe_queue(result))
+    return f"{'; '.join(filter(None, parts))}."
 
 
 def _list_drawback_texts(tried: Tried) -> tuple[str, ...]:
@@ -162,9 +180,13 @@ def _describe_placement(result: Result) -> str:
     ]
     if (replicas := result.replicas) and replicas.desired > 1:
         parts.append(f"{replicas.scheduled} of {count(replicas.desired, 'replica')} would be scheduled")
-    if result.ahead:
-        parts.append(f"{count(result.ahead, 'pod is', 'pods are')} ahead in the queue and may use the capacity")
-    return "; ".join(parts)
+    return "; ".join(filter(None, (*parts, _describe_queue(result))))
+
+
+def _describe_queue(result: Result) -> str:
+    if not result.ahead:
+        return ""
+    return f"{count(result.ahead, 'pod is', 'pods are')} ahead in the queue and may use the capacity"
 
 
 def _describe_moves(moved: Sequence[Moved]) -> str:

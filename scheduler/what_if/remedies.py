@@ -63,8 +63,8 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
         return remedy
     after, keys = summarize_workloads(run.after), list(dict.fromkeys(keys))
     unsimulated = _find_unsimulated(run, (key for key in keys if key not in after))
-    unknown = list_some(format_title(key) for key in keys if key in unsimulated)
-    gap = unknown and f"The effect on {unknown} is unknown: the input is not enough to simulate that."
+    unknown = [format_title(key) for key in keys if key in unsimulated]
+    gap = f"The effect on {list_some(unknown)} is unknown: the input is not enough to simulate that." if unknown else ""
     keys = [key for key in keys if key not in unsimulated]
     summaries = [after[key] for key in keys if key in after]
     if not summaries:
@@ -102,7 +102,9 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
         risk: RiskLevel = "destructive" if remedy.risk == "destructive" else "high"
         return replace(remedy, result=join_sentences(f"{result}, but {names}.", gap), risk=risk)
     if gap:
-        return replace(remedy, result=f"{result}. {gap}")
+        fitting = f"{scheduled:,} of {desired:,} fit" + (f" if {added}" if added else "")
+        short = f"{fitting}. The effect on {count(len(unknown), 'workload')} is unknown."
+        return replace(remedy, result=f"{result}. {gap}", short_result=short)
     caveats = report_autoscalers(baseline, run).caveats if whole.launches else []
     caveats += judge_later_effects(run.before, run.after)
     doubts = [own.cause for own in whole.workloads if own.status == "unknown"]

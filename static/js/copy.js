@@ -3,14 +3,11 @@ import { announce } from './dom.js';
 
 const SHOWN_MS = 1500;
 
-export function startCopying() {
-  document.addEventListener('click', ({ target }) => {
-    const button = target.closest('[data-copy]');
-    if (button) copy(button);
-  });
-}
+export const startCopying = () => document.addEventListener('click', copy);
 
-async function copy(button) {
+async function copy({ target }) {
+  const button = target.closest('[data-copy]');
+  if (!button) return;
   await navigator.clipboard.writeText(document.querySelector(button.dataset.copy).textContent.trim());
   announce('Copied');
   const label = button.querySelector('span');

@@ -8,12 +8,6 @@ export function better({ rank: a }, { rank: b }) {
   return at < 0 ? 0 : a[at] - b[at];
 }
 
-// The pods that a tried change concerns, by name, with their pages.
-export function podLinks({ moved, evicted, also }, base) {
-  const keys = [...moved, ...evicted, ...also].map(({ pod }) => pod);
-  return Object.fromEntries(keys.map((key) => [key, `${base}pods/${key.split('/').map(encodeURIComponent).join('/')}/`]));
-}
-
 // One sentence about all of them, in parts. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
 export function summary({ total, as_it_is: asItIs, silent }, found) {
   if (asItIs) return [['lead', 'Needs no change.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued.`)];
@@ -39,10 +33,4 @@ export function selectLeading(found) {
 export function describeRest(rest) {
   if (rest.every(({ outcome }) => outcome === 'no help')) return plural(rest.length, 'change that does not help', 'changes that do not help');
   return `${count(rest.length)} more${rest.every((fix) => helps(fix) && isRisky(fix)) ? ', with high risk' : ''}`;
-}
-
-export function describeVerdict({ outcome, risk, drawbacks }) {
-  if (outcome !== 'fits') return outcome === 'no help' ? 'Does not help.' : 'Inconclusive.';
-  const level = { low: 'Low risk.', medium: 'Medium risk.', high: 'High risk.', destructive: 'Destructive.' }[risk] ?? '';
-  return drawbacks?.length ? `Workaround. ${level}` : level;
 }

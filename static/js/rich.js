@@ -12,13 +12,11 @@ export function parts(text) {
     });
 }
 
-// The same as children of an element. `links`: where names lead, for those that lead somewhere.
-export const drawn = (told, links = {}) => told.map(([look, text]) => DRAWN[look]?.(text, Object.hasOwn(links, text) && links[text]) ?? text);
+// The same as children of an element.
+export const drawn = (told) => told.map(([look, text]) => DRAWN[look]?.(text) ?? text);
 
 const DRAWN = {
-  code: (text, href) => (href ? h('a', { class: 'mono', href }, text) : h('code', {}, text)),
+  code: (text) => h('code', {}, text),
   bold: (text) => h('b', { class: 'mono' }, text),
   lead: (text) => h('b', {}, text),
 };
-
-export const rich = (text, links) => drawn(parts(text), links);

@@ -220,7 +220,7 @@ def test_a_stuck_pod_whose_owner_was_not_dumped_is_told_truthfully(admin_client)
     assert "until you delete it" not in page
     fixes = admin_client.get(f"/c/shop/problems/{get_audit(cluster).findings[0].id}/fix/").text
     assert "The effect on StatefulSet default/db is unknown" in fixes
-    assert "No help" not in fixes
+    assert "Does not solve it" not in fixes
     send(admin_client, "delete-pod", "pod:default/db-0")
     [row] = fetch_late_frame(admin_client, "shop")["stage"]["forecast"]["differences"]
     assert "chance" not in row["reason"]

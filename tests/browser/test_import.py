@@ -40,7 +40,7 @@ def test_file_becomes_a_board(visit, writer, dump):
     assert page.get_by_label("Name of the new cluster").get_attribute("placeholder") == "my-shop"
     page.get_by_role("button", name="Import", exact=True).click()
     expect(page.locator(".frame-messages")).to_contain_text('Cluster "my-shop" imported: 2 objects')
-    expect(page.get_by_role("heading", level=1)).to_contain_text("1 problem: Pod default/web-1 cannot be scheduled")
+    expect(page.locator(".problem-title")).to_contain_text("Pod default/web-1 is Pending")
     expect(page.locator("[data-fix]")).to_contain_text("cpu", ignore_case=True)
     is_accessible_and_fits_a_phone(page)
     page.get_by_text("Affected objects").click()

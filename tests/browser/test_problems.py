@@ -16,12 +16,12 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     page = visit().log_in().open("/import/")
     page.get_by_label("Cluster file").set_input_files(REAL / "all.json.gz")
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.locator("h1")).to_contain_text("The worst: Deployment batch/filler", timeout=30_000)
     worst = page.locator(".problem").first
+    expect(worst).to_contain_text("Deployment batch/filler", timeout=30_000)
     expect(page.locator(".wall-node[data-state]", has_text="small-40")).to_contain_text("#2")
     expect(worst.locator(".problem-cause")).to_contain_text("It needs 11 cpu")
     expect(worst.locator(".problem-cause")).to_be_in_viewport()
-    expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)
+    expect(worst.locator(".fix").first).to_have_attribute("data-works", "yes", timeout=30_000)
     assert find_layout_faults(page) == []
     worst.get_by_role("button", name="Try").first.click()
     expect(page.locator("#status-sentence")).to_contain_text("3 pods of batch/filler", timeout=30_000)
@@ -31,7 +31,7 @@ def test_a_fix_on_the_demo_is_tried_undone_tried_again_and_run(visit, writer):
     demo = elsewhere(DEMOS["demo"])
     visitor = visit().log_in()
     page = visitor.open("/c/demo/problems/?q=disk-benchmark")
-    click_and_load(page.locator(".remedy", has_text="ncordon").get_by_role("button", name="Try").first)
+    click_and_load(page.locator(".fix", has_text="ncordon").get_by_role("button", name="Try").first)
     assert page.url.endswith("/c/demo/")
     line = page.locator("status-line")
     expect(line).to_contain_text("data/disk-benchmark would go to nvme-c-01", timeout=30_000)
@@ -44,6 +44,6 @@ def test_a_fix_on_the_demo_is_tried_undone_tried_again_and_run(visit, writer):
     )
 
     visitor.open("/c/demo/problems/?q=disk-benchmark")
-    click_and_load(page.locator(".remedy", has_text="ncordon").get_by_role("button", name="Try").first)
+    click_and_load(page.locator(".fix", has_text="ncordon").get_by_role("button", name="Try").first)
     elsewhere(finish_run, demo)
     expect(line).to_contain_text("data/disk-benchmark went to nvme-c-01.", timeout=30_000)

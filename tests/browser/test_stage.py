@@ -8,7 +8,7 @@ from scheduler.services.imports import DEMOS
 from scheduler.services.production_demo import create_production
 from tests.browser.board_page import PAINTED, board
 from tests.browser.conftest import elsewhere
-from tests.browser.layout import find_layout_faults
+from tests.browser.layout import LAPTOP, find_layout_faults
 from tests.browser.looks import violations_in_both
 from tests.browser.pages import PATIENCE_MS, choose_speed, press_and_wait
 from tests.scheduler.builders import a_cluster, a_deployment
@@ -57,6 +57,22 @@ def test_no_node_or_queue_box_moves_once_a_run_has_begun(visit, writer, runner, 
     expect(page.get_by_title("Go to that moment")).to_be_visible(visible=name == "rollout")
     expect(page.locator(".stage-differences", has_text="argocd")).to_be_visible(visible=name == "outage")
     assert find_faults(page) == []
+    if name == "outage":  # here, because its run is slow
+        check_that_three_fixes_fit_the_dock(page)
+
+
+def check_that_three_fixes_fit_the_dock(page):
+    page.set_viewport_size(LAPTOP)
+    page.locator("[data-select*=shipping]:visible, .pod-card[data-key*=shipping]:visible").first.click()
+    page.locator("selection-dock fix-list[data-state=done]").wait_for(timeout=4 * PATIENCE_MS)
+    fixes = page.locator("selection-dock .fix")
+    expect(fixes).to_have_count(3)
+    for fix in fixes.all():
+        expect(fix).to_be_in_viewport(ratio=1)
+    expect(fixes.last.locator(".fix-warning")).to_contain_text("may then share the zone")
+    assert find_faults(page) == []
+    fixes.last.locator(".fix-line").press("Enter")
+    expect(fixes.last.locator(".fix-more > p").first).to_be_in_viewport()
 
 
 def test_the_keyboard_reaches_zones_workloads_pods_and_an_earlier_cycle(visit, writer):

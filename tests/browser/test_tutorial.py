@@ -150,7 +150,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     page = open_demos(visit, next(phrases)).page
 
     open_section(page, next(phrases))
-    expect(page.locator(".problem-fix", has_text="works in simulation")).to_have_count(3, timeout=20_000)
+    expect(page.locator(".fix[data-works=yes]:first-child")).to_have_count(3, timeout=20_000)
     assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     assert too_wide(page, (390,)) == []
@@ -159,7 +159,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
 
     click_and_load(page.get_by_role("link", name=next(phrases)))
     expect(page.locator(".problem").first).to_contain_text(next(phrases))
-    expect(page.locator(".remedy").first).to_contain_text(next(phrases))
+    expect(page.locator(".fix").first).to_contain_text(next(phrases))
     button = page.get_by_role("button", name=next(phrases), exact=True).first
     expect(button).to_be_in_viewport()
     save_picture(page, "cause")

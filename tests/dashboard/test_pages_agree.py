@@ -67,7 +67,7 @@ def list_cause_disputes(browser, name, problems, command):
             if first.pods[0] in cards and flatten(summary) not in pod_list:
                 yield "pod list", first.pods[0], summary
         for page, text in pages.items():
-            is_split = page == "diagnose" and cause.startswith(finding.title)
+            is_split = page in ("diagnose", "Problems") and cause.startswith(finding.title)
             parts = (finding.title, finding.cause.detail) if is_split else (cause,)
             if not all(flatten(part) in flatten(text) for part in parts):
                 yield page, first.subject, strip_markup(cause)

@@ -1,7 +1,7 @@
 // What is said of changes that were tried for a waiting pod.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { better, describeRest, describeVerdict, podLinks, selectLeading, summary } from '../../static/js/fixes.js';
+import { better, describeRest, selectLeading, summary } from '../../static/js/fixes.js';
 import { parts } from '../../static/js/rich.js';
 
 const told = (answer, found) => summary(answer, found).map(([, text]) => text).join('');
@@ -28,11 +28,6 @@ test('names and what decides are marked, nothing else is', () => {
   ]);
 });
 
-test('the pods that a change concerns lead to their pages', () => {
-  const fix = { moved: [{ pod: 'ml/a' }], evicted: [{ pod: 'ml/b' }], also: [{ pod: 'ml/c', node: 'n' }] };
-  assert.deepEqual(podLinks(fix, '/c/demo/'), { 'ml/a': '/c/demo/pods/ml/a/', 'ml/b': '/c/demo/pods/ml/b/', 'ml/c': '/c/demo/pods/ml/c/' });
-});
-
 test('one sentence tells how many were tried, and says openly that none was found', () => {
   assert.equal(told(asked(4), [fits, fits, fits, none]), '4 changes evaluated, 3 help.');
   assert.equal(told(asked(1), [fits]), '1 change evaluated, it helps.');
@@ -48,5 +43,4 @@ test('risky fixes lead only if nothing else helps, and the rest is named for wha
   const [low, high] = [{ ...fits, risk: 'low' }, { ...fits, risk: 'high' }];
   assert.deepEqual([[high, low, none], [high, none], [none]].map(selectLeading), [[low], [high], []]);
   assert.deepEqual([[high, high], [high, none], [none]].map(describeRest), ['2 more, with high risk', '2 more', '1 change that does not help']);
-  assert.deepEqual([low, { ...high, drawbacks: ['x'] }, { ...none, risk: 'low' }].map(describeVerdict), ['Low risk.', 'Workaround. High risk.', 'Does not help.']);
 });

@@ -2,19 +2,24 @@
 
 import time
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any, cast
 
+from django.template.loader import render_to_string
+
 from dashboard.pods.schemas import Fixes, TriedFix
+from scheduler.analysis.causes import NO_SUBJECT
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.manifest_editor import Lookup
-from scheduler.fixes.report import describe_success, encode_fix, list_changes
+from scheduler.fixes.report import build_remedy, describe_success, encode_fix, list_changes
 from scheduler.fixes.search import Search, Tried
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import report_change
 from scheduler.services.mirrors import get_context
 from scheduler.services.objects import manifest_of
+from scheduler.services.pods import get_pod_key
 
 BUDGET_SECONDS = 0.35
 
@@ -28,9 +33,11 @@ def fixes(
     is_now: bool,
     can_branch: bool,
     masked: bool = False,
+    page: dict[str, Any] | None = None,
 ) -> Fixes:
     """Try candidate fixes for the pod `key`, starting at index `first`, until the time budget is used up.
 
+    `page` is the template context for each fix's `html`.
     Call this inside `store.reading`. May raise `Refused` or `PluginError`.
     """
     search = Search(simulation, key)
@@ -40,7 +47,10 @@ def fixes(
     look_up, context = _look_up(cluster_id, simulation, is_now), get_context(cluster_id)
     found, at = list[TriedFix](), min(first, total)
     while at < total:
-        found.append(_encode_tried(search.try_candidate(at), look_up, masked, context))
+        tried = search.try_candidate(at)
+        fix = _encode_tried(tried, look_up, masked, context)
+        fix["html"] = _render_line(key, tried, fix, context, page) if page else ""
+        found.append(fix)
         at += 1
         if time.monotonic() - began > BUDGET_SECONDS:
             break
@@ -74,6 +84,15 @@ def _encode_tried(one: Tried, look_up: Lookup, masked: bool, context: str) -> Tr
         report_change(change, masked=masked) for change in list_changes(one.result.plan.changes, look_up)
     ]
     return cast(TriedFix, report)
+
+
+def _render_line(pod: str, tried: Tried, fix: TriedFix, context: str, page: dict[str, Any]) -> str:
+    """Users share the cached line, so <fix-list> sets the CSRF token."""
+    remedy = replace(build_remedy(tried), fix=tried.fix, workload=get_pod_key(pod) if tried.result.fits else NO_SUBJECT)
+    pods = [moved["pod"] for moved in fix["moved"] + fix["evicted"]] + [other["pod"] for other in fix["also"]]
+    line = {"fix": remedy.add_context(context), "key": fix["id"], "fix_details": {**fix, "pods": pods}}
+    html = render_to_string("common/_fix.html", page | line | {"csrf_token": "unset"})
+    return html.strip()  # also makes it a plain str, as JSON requires
 
 
 def _look_up(cluster_id: int, simulation: Simulation, is_now: bool) -> Lookup:

@@ -1,11 +1,13 @@
 """Simulates the fixes for a pending pod."""
 
 from collections.abc import Hashable
+from urllib.parse import urlencode
 
 from django.http import HttpRequest, HttpResponse
 
 from dashboard.access import may_view_values
 from dashboard.common.branches import may_branch
+from dashboard.common.tries import may_try
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, refuse
 from dashboard.pods.presenters.fixes import fixes
 from dashboard.pods.schemas import Fixes
@@ -30,12 +32,14 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
         "can_branch": may_branch(request),
         "masked": not may_view_values(request),
     }
+    query = urlencode({"event": seq, "pod": pod, "fix": ""})
+    page = {"cluster": cluster, "may_try": may_try(request, cluster), "fix_query": query}
 
     def try_fixes() -> Fixes:
         with store.reading(cluster.pk, seq) as simulation:
-            return fixes(cluster.pk, simulation, pod, first, **options)
+            return fixes(cluster.pk, simulation, pod, first, page=page, **options)
 
-    key = cluster.pk, cluster.created, seq, pod, first, *options.values()
+    key = cluster.pk, cluster.created, seq, pod, first, cluster.name, page["may_try"], *options.values()
     try:
         return json_response(_batches.get_or_create(key, try_fixes))
     except (Refused, PluginError) as error:

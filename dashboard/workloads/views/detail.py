@@ -151,6 +151,6 @@ def show_placement(request: HttpRequest, cluster: Cluster, kind: str, namespace:
         placement=placement,
         remedies=remedies,
         may_try=may_try(request, cluster),
-        fix_query=urlencode({"event": cluster.seq, "placement": "/".join(workload.key)}),
+        fix_query=urlencode({"event": cluster.seq, "placement": "/".join(workload.key), "remedy": ""}),
         caveat=REPLAY_CAVEAT,
     )

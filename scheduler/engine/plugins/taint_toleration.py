@@ -305,7 +305,9 @@ def _suggest_recovery(node: Node, taints: list[Taint]) -> Fix:
     texts, source = join_words([f"`{format_taint(taint)}`" for taint in taints]), identify_taint(taints[0])
     note = f"The taint {source.meaning if source else 'is temporary'}. Do not tolerate it or remove it by hand."
     edits = node_patch(node.name, _remove_taints(node, taints), *heal_conditions(node, taints))
-    return Fix("recover", f"Recover `{node.name}` to clear {texts}", edits, Effort.NODE, 1, note=note, aim=Aim.CAUSE)
+    states = ", ".join(dict.fromkeys(taint.key.rpartition("/")[2] for taint in taints))
+    title, short = f"Recover `{node.name}` to clear {texts}", f"Recover `{node.name}` ({states})"
+    return Fix("recover", title, edits, Effort.NODE, 1, note=note, aim=Aim.CAUSE, short_title=short)
 
 
 def _suggest_for_lasting(

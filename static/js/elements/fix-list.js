@@ -1,13 +1,14 @@
 // What would make a waiting pod fit: changes that were each tried by a simulated run on a copy, the best first.
 // Every request tries a few; the rows grow until all are told.
-import { isMirror } from '../commands.js';
+import { csrf } from '../commands.js';
+import { startCopying } from '../copy.js';
 import { announce, h, icon, meter, setMeter } from '../dom.js';
 import { better, describeRest, selectLeading, summary } from '../fixes.js';
 import { fetchWithRetry } from '../retry.js';
 import { count } from '../format.js';
+import { morphElement } from '../morph.js';
 import { then } from '../past.js';
 import { drawn } from '../rich.js';
-import { keepRows } from './fix-rows.js';
 
 const PAUSE_MS = 1500; // after the last news, before all is tried anew
 
@@ -19,6 +20,7 @@ class FixList extends HTMLElement {
     this.progress = meter(0);
     this.says = h('div', { class: 'fix-says' }, this.words, this.again, this.progress);
     this.rows = h('ol', { class: 'fixes', 'aria-label': 'Evaluated changes' });
+    this.rows.addEventListener('toggle', ({ target }) => target.open && target.scrollIntoView({ block: 'nearest' }), true); // the dock is low
     this.more = h('button', { class: 'button button-quiet', type: 'button', hidden: true, onclick: () => this.once(() => this.draw(true)) });
     this.replaceChildren(this.says, this.rows, this.more);
     if (!this.dataset.pod) return; // a specimen
@@ -54,7 +56,6 @@ class FixList extends HTMLElement {
   // `answer`: Fixes of dashboard/pods/schemas.py.
   take(answer) {
     this.seq = answer.seq;
-    this.mayTry = isMirror() ? answer.can_branch : 'mayEdit' in document.documentElement.dataset;
     this.found = [...(this.found ?? []), ...answer.fixes].sort(better);
     if (answer.next !== null) this.tell({ trying: answer.next, total: answer.total });
     else this.end(answer);
@@ -99,7 +100,7 @@ class FixList extends HTMLElement {
     const rest = this.found.filter((fix) => !leading.includes(fix));
     const shown = all ? [...leading, ...rest] : leading;
     this.toggleAttribute('data-helps', leading.length > 0);
-    if (!keepRows(this.rows, shown, (fix) => this.resultUrl(fix), this.mayTry)) this.words.focus();
+    this.drawRows(shown);
     this.more.hidden = shown.length === this.found.length || this.dataset.state === 'trying';
     this.more.replaceChildren(icon('right', 'icon-s'), describeRest(rest));
   }
@@ -108,13 +109,25 @@ class FixList extends HTMLElement {
   once(act) {
     const before = this.rows.children.length;
     act();
-    (this.rows.children[before]?.querySelector('button') ?? this.words).focus();
+    (this.rows.children[before]?.querySelector('summary') ?? this.words).focus();
   }
 
-  resultUrl(fix) {
-    const query = new URLSearchParams({ event: this.seq, pod: this.dataset.pod, fix: fix.id });
-    return this.dataset.pod ? `${document.documentElement.dataset.base}what-if/fix/${this.mayTry ? 'try/' : ''}?${query}` : '#';
+  // Rows that stay keep their focus, and what was opened in them.
+  drawRows(shown) {
+    const hadFocus = this.rows.contains(document.activeElement);
+    const rows = shown.map((fix) => renewRow(this.rows.querySelector(`#fix-${fix.id}`)?.parentElement, fix.html));
+    for (const row of [...this.rows.children]) if (!rows.includes(row)) row.remove();
+    rows.forEach((row, at) => this.rows.children[at] === row || this.rows.insertBefore(row, this.rows.children[at] ?? null));
+    if (hadFocus && !this.rows.contains(document.activeElement)) this.words.focus();
   }
+}
+
+function renewRow(row, html) {
+  const fresh = new DOMParser().parseFromString(html, 'text/html').querySelector('li');
+  fresh.querySelector('[name=csrfmiddlewaretoken]')?.setAttribute('value', csrf());
+  for (const { id } of row?.querySelectorAll('[open]') ?? []) fresh.querySelector(`#${id}`)?.setAttribute('open', '');
+  if (row) morphElement(row, fresh);
+  return row ?? fresh;
 }
 
 async function ask(address, from, at) {
@@ -127,4 +140,5 @@ async function ask(address, from, at) {
   return { status: answer?.status, error: told?.error ?? 'Could not load fixes: the server did not respond.' };
 }
 
+startCopying();
 customElements.define('fix-list', FixList);

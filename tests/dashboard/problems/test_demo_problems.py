@@ -29,3 +29,11 @@ def test_a_finding_says_that_it_has_only_some_of_the_unready_pods(browser):
     assert ">5 of 9 ready<" in page
     assert "has 1 pod not ready for this reason." in page
     assert "has 2 pods Pending." in page
+
+
+@pytest.mark.slow
+def test_a_cordon_is_said_once_above_its_first_fix(browser):
+    page = browser.get(reverse("problems", args=[DEMOS["demo"]().name])).text
+    above, _, evidence = page.partition('class="fix"')[0].partition("<summary>Evidence")
+    assert (above.count("is cordoned"), "cause-chain" in above) == (1, False)
+    assert "example.com/" in evidence  # why the pod needs this node

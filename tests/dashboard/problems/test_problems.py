@@ -1,10 +1,12 @@
 """The Problems page, the workloads list, and the cluster's report on the pod pages."""
 
 import json
+from dataclasses import replace
 from importlib import import_module
 
 import pytest
 from django.db.migrations.loader import MigrationLoader
+from django.template.loader import render_to_string
 
 from dashboard.common.findings import present_finding
 from scheduler import services, store
@@ -231,3 +233,33 @@ def test_the_rule_that_holds_pending_pods_is_told_if_the_chain_is_about_others()
     example = present_finding(Finding("Lost", (lost, held)), "", tried=[]).pending_example
     assert example == (("Pod", "a", "web-1"), "Its spread counts the lost zone.")
     assert present_finding(Finding("Lost", (held, lost)), "", tried=[]).pending_example is None
+
+
+def test_a_chain_leaves_out_what_its_cause_says():
+    owner, preempted = ("Deployment", "a", "web"), Link("Pod `a/web-1` was preempted.")
+    cause = RootCause(f"{preempted.text} It fits nowhere.", title="It lost a pod", subject=owner, path=(preempted,))
+    row = present_finding(Finding(cause.title, (Symptom(owner, cause),)), "", tried=[])
+    assert ([step.link.text for step in row.chain], row.short_chain) == ([cause.text], [])
+
+    longer = cause.prepend(Link("It waits for a claim."))
+    row = present_finding(Finding(cause.title, (Symptom(owner, longer),)), "", tried=[])
+    assert [step.before for step in row.short_chain] == ["It waits for a claim.", "Deployment "]
+
+
+def test_a_searched_fix_names_its_workload_if_the_finding_has_others():
+    cause, web, db = RootCause("Lost."), ("Deployment", "a", "web"), ("StatefulSet", "a", "db")
+    fix = Remedy("Relax the spread", workload=web, pod="a/web-1", short_result="3 of 3 fit.")
+    for subjects, result in (([web], "3 of 3 fit."), ([db, web], "`web`: 3 of 3 fit.")):
+        finding = Finding("Lost", tuple(Symptom(subject, cause, affected=1) for subject in subjects))
+        assert present_finding(finding, "", tried=[fix]).remedies[0].short_result == result
+
+
+def test_the_line_of_a_fix_has_its_drawback_and_leaves_its_other_risks_to_a_selection():
+    fix = Remedy("Relax", risks=("Restarts pods.",), result="It fits.", works=True).add_drawbacks(
+        ["They share a zone."]
+    )
+    line, _, rest = render_to_string("common/_fix.html", {"fix": fix, "key": "a"}).partition("</summary>")
+    assert ["They share a zone." in part for part in (line, rest)] == [True, False]
+    assert ["Restarts pods." in part for part in (line, rest)] == [False, True]
+    untried = render_to_string("common/_fix.html", {"fix": replace(fix, result="", works=None), "key": "a"})
+    assert "Not tried." in untried.partition("</summary>")[0]
