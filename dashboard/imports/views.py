@@ -109,7 +109,8 @@ def import_page(request: HttpRequest) -> HttpResponseBase:
 def _announce_import(request: HttpRequest, cluster: Cluster, report: dict[str, Any]) -> None:
     warnings = len(report["warnings"]) + report["fault_count"]
     counts = count(report["total"]["taken"], "object") + (f", {count(warnings, 'warning')}" if warnings else "")
-    text = format_html('Cluster "{}" imported: {}. <a href="{}">Import report</a>', cluster.name, counts, request.path)
+    markup = 'Cluster "{}" imported: {}. <a href="{}">View problems</a> · <a href="{}">Import report</a>'
+    text = format_html(markup, cluster.name, counts, reverse("problems", args=[cluster.name]), request.path)
     messages.add_message(request, messages.WARNING if warnings else messages.SUCCESS, text)
 
 
@@ -130,9 +131,9 @@ def import_job(request: HttpRequest, job: Job) -> HttpResponse:
     cluster = (
         get_visible_clusters(request.user).filter(name=result["cluster"]).first() if result.get("cluster") else None
     )
-    if cluster and result.get("report") and request.GET.get("open") == "problems":
+    if cluster and result.get("report") and (page := request.GET.get("open")) in ("board", "problems"):
         _announce_import(request, cluster, result["report"])
-        return redirect("problems", cluster.name)
+        return redirect(page, cluster.name)
     names = [file.get("file_name", "") for file in import_jobs.list_files(job.arguments)]
     names = names or [job.arguments.get("context") or job.arguments.get("sample", "")]
     return show(

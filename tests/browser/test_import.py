@@ -40,6 +40,9 @@ def test_file_becomes_a_board(visit, writer, dump):
     assert page.get_by_label("Name of the new cluster").get_attribute("placeholder") == "my-shop"
     page.get_by_role("button", name="Import", exact=True).click()
     expect(page.locator(".frame-messages")).to_contain_text('Cluster "my-shop" imported: 2 objects')
+    assert page.url.endswith("/c/my-shop/")
+    assert find_layout_faults(page) == []
+    page.get_by_role("link", name="View problems").click()
     expect(page.locator(".problem-title")).to_contain_text("Pod default/web-1 is Pending")
     expect(page.locator("[data-fix]")).to_contain_text("cpu", ignore_case=True)
     is_accessible_and_fits_a_phone(page)

@@ -56,7 +56,7 @@ function send() {
 
 function answered(request) {
   const answer = request.response;
-  if (answer?.ok) location.href = `${answer.url}?open=problems`;
+  if (answer?.ok) location.href = `${answer.url}?open=board`;
   else if (answer?.is_page) {
     working(false);
     form.submit(); // the file has only messages, whose answer is a page

@@ -74,6 +74,8 @@ def test_file_becomes_a_cluster(browser, home):
     assert "imported: 1 object" in text
     assert 'href="/c/fresh/"' in text
     assert not any((home / "uploads").iterdir())
+    for page, address in (("board", "/c/fresh/"), ("problems", "/c/fresh/problems/")):
+        assert browser.get(f"/import/{job.pk}/?open={page}")["location"] == address
 
 
 def test_event_names_who_imported(browser):
