@@ -4,12 +4,12 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple, cast
 
 import msgspec
-from django.db.models import QuerySet
+from django.db.models import Case, QuerySet, When
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 
 from dashboard.common.ages import render_age
 from dashboard.common.downloads import Form, download_table, file_stem, iterate_rows
-from dashboard.common.formatting import format_timestamp
+from dashboard.common.formatting import SECOND_US, format_timestamp
 from dashboard.common.search import search_rows
 from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paginate_rows, past_view, scheduler_names, show
@@ -50,6 +50,8 @@ QUICK = 7
 def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     everything = rows_of(Pod, cluster)
     rows, chosen, sort = filter_pods(request, everything)
+    if "sort" not in request.GET:
+        rows, sort = _put_pending_first(rows), ""
     page = paginate_rows(request, rows)
     lines = build_table_rows(page, cluster, wait=take_wait(request))
     groups = _count_groups(everything)
@@ -63,6 +65,7 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         awaits_dry_run=any(row.get("awaits_dry_run") for row in lines),
         waiting=bool(lines) and not any(row["pod"].node_name for row in lines),
         has_reasons=bool(lines) and all(row.get("why") or not row["pod"].node_name for row in lines),
+        has_ages=any(0 < row["pod"].created_us <= cluster.now_us - SECOND_US for row in lines),
         nominated=any(row["pod"].nominated_node_name for row in lines),
         deleted=search_deleted_pods(cluster, chosen["q"]),
         paging=page,
@@ -149,6 +152,12 @@ def filter_pods(request: HttpRequest, everything: Any) -> tuple[Any, dict[str, s
     return (rows.reverse() if sort.startswith("-") else rows), chosen, sort
 
 
+def _put_pending_first(rows: Any) -> Any:
+    if isinstance(rows, PastRows):
+        return [*rows.filter(AWAITS_NODE), *rows.filter(~AWAITS_NODE)]
+    return rows.order_by(Case(When(AWAITS_NODE, then=0), default=1), *SORTS["name"])
+
+
 def _apply_filters(rows: Any, chosen: dict[str, str]) -> Any:
     fields = {"ns": "namespace", "status": "status", "queue": "queue", "node": "node_name"}
     exact = {field: chosen[name] for name, field in fields.items() if chosen[name]}
@@ -157,10 +166,10 @@ def _apply_filters(rows: Any, chosen: dict[str, str]) -> Any:
 
 
 def _count_groups(rows: Any) -> list[tuple[str, int]]:
-    """Count pods by status, most first. As on other pages, the Pending ones are all that have no node."""
+    """Count pods by status: Pending, then the most frequent. As on other pages, Pending means without a node."""
     groups = count_by_field(rows.filter(~AWAITS_NODE), "status")
     groups["Pending"] = rows.filter(AWAITS_NODE).count()
-    return sorted((+groups).items(), key=lambda group: (-group[1], group[0]))
+    return sorted((+groups).items(), key=lambda group: (group[0] != "Pending", -group[1], group[0]))
 
 
 def _count_values(rows: QuerySet[Any] | PastRows, field: str) -> list[tuple[str, int]]:

@@ -1,10 +1,12 @@
 """The list of pods: what its sentence counts, which filters stay on, and an empty cluster."""
 
+import json
 import re
 
 import pytest
 
 from scheduler import services
+from scheduler.models import Pod
 from tests.scheduler.builders import START_US, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
@@ -28,7 +30,7 @@ def sentence(html):
 @pytest.mark.parametrize(
     ("query", "told"),
     [
-        pytest.param("", "4 pods, 3 Running, 1 Pending.", id="all"),
+        pytest.param("", "4 pods, 1 Pending, 3 Running.", id="all"),
         pytest.param("?q=web", "3 of 4 pods match the filters.", id="some"),
         pytest.param("?status=Pending", "1 of 4 pods matches the filters.", id="one"),
         pytest.param("?q=nobody", "0 of 4 pods match the filters.", id="none"),
@@ -38,6 +40,21 @@ def test_the_sentence_counts_what_the_filters_leave(browser, cluster, query, tol
     html = page(browser, query)
     assert sentence(html) == told
     assert ('href="?" aria-current="true"' in html) == (not query)
+
+
+def test_pending_pods_come_first_unless_an_order_is_chosen(browser):
+    pods = [a_pod("a", nodeName="n-0"), a_pod("b", cpu="64"), a_pod("c", nodeName="n-0")]
+    cluster = services.cluster_create("list", [a_node("n-0"), *pods], start_us=START_US)
+    services.cycle_step(cluster.pk)
+    for query, names in (("", "bac"), (f"?at={cluster.seq}", "bac"), ("?sort=name", "abc")):
+        assert [row["pod"].name for row in browser.get(f"/c/list/pods/{query}").context["rows"]] == list(names)
+    assert [row["name"] for row in json.loads(b"".join(browser.get("/c/list/pods.json")))] == list("abc")
+
+
+def test_ages_are_listed_once_a_pod_has_one(browser, cluster):
+    assert "?sort=age" not in page(browser)
+    Pod._base_manager.filter(name="waits").update(created_us=START_US - 5_000_000)
+    assert "?sort=age" in page(browser)
 
 
 def test_a_queue_that_is_chosen_is_shown_and_kept_by_the_form(browser, cluster):
