@@ -103,6 +103,10 @@ class Form:
         return [self.percentage, *(one for group in self.groups for one in group.arguments)]
 
     @property
+    def filters_changed(self) -> bool:
+        return any(line.changed for line in self.filters)
+
+    @property
     def arguments_changed(self) -> bool:
         return any(one.changed for group in self.groups for one in group.arguments)
 

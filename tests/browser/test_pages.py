@@ -60,6 +60,7 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
     page = visitor.open("/c/demo/profiles/")
     before = elsewhere(services.execute, cluster.pk).last_seq
     field = page.get_by_label("Weight of NodeResourcesFit")
+    page.get_by_role("heading", name="Filter").click()
     switch = page.get_by_label("NodePorts filters")
     switch.press("Space")  # is the switch's own here, and runs nothing
     expect(switch).not_to_be_checked()

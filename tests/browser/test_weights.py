@@ -25,6 +25,7 @@ def test_a_weight_is_previewed_discarded_and_tried_now_or_in_the_past(visit, wri
     line, first = page.locator("weight-preview"), page.locator(".rows-line[data-state] .rows-name")
     field = page.get_by_role("spinbutton", name="Weight of NodeResourcesFit")
     expect(line).to_contain_text("With resource fit ×2, another node would win")
+    expect(line.get_by_role("link", name="Presets")).to_have_attribute("href", "/c/tour/profiles/")
     field.press("ArrowUp")
     expect(line).to_contain_text("Unsaved: node-b1 would win")
     expect(first).to_have_text("node-b1")

@@ -65,7 +65,12 @@ class WeightPreview extends HTMLElement {
     const change = describeProfileChange(cycle, saved);
     const buttons = change && saved && !describeObstacle(state, cycle) ? [this.createTryButton(cycle, saved)] : [];
     if (change) this.show('saved', '', change, ...buttons);
-    else this.show('hint', '', suggestWeight(cycle));
+    else this.show('hint', '', suggestWeight(cycle), ...this.linkToPresets());
+  }
+
+  linkToPresets() {
+    const hasPresets = 'mayEdit' in dataset && !isSaved && !isMirror();
+    return hasPresets ? [h('a', { href: `${this.base}profiles/` }, 'Presets')] : [];
   }
 
   /** @param {State} state @param {Draft} draft */
