@@ -22,7 +22,7 @@ class LaneTable extends HTMLElement {
     );
     this.table = h(
       'table',
-      { class: 'data-table lane-table' },
+      { class: 'data-table stacked-table lane-table' },
       h('caption', { class: 'vh' }, this.getAttribute('aria-label')),
       h('thead', {}, h('tr', {}, h('th', {}, h('span', { class: 'vh' }, 'more')), ...heads)),
       this.body,

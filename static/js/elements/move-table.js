@@ -34,7 +34,7 @@ class MoveTable extends HTMLElement {
     );
     const table = h(
       'table',
-      { class: 'data-table flow-table' },
+      { class: 'data-table stacked-table flow-table' },
       h('caption', { class: 'vh' }, 'Moves between the queues, by trigger and hint'),
       h('thead', {}, h('tr', {}, heads)),
       h(
