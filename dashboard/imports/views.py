@@ -10,6 +10,7 @@ from django.contrib.auth.views import redirect_to_login
 from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase, JsonResponse
 from django.shortcuts import get_object_or_404, redirect
+from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils import timezone
 from django.utils.html import format_html
@@ -162,7 +163,8 @@ def import_state(request: HttpRequest, job: Job) -> JsonResponse:
     seconds = int((timezone.now() - job.created).total_seconds())
     seen = import_jobs.with_progress(job)
     progress = {"steps": list_steps(seen), "waits": describe_wait(seen), "seconds": seconds}
-    return JsonResponse({"state": job.state, "ended": job.state in ENDED, **progress})
+    html = render_to_string("imports/steps.html", progress)
+    return JsonResponse({"state": job.state, "ended": job.state in ENDED, "html": html, **progress})
 
 
 @require_POST

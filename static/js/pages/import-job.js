@@ -1,13 +1,13 @@
 // The page of one import: asks how far it is until it has ended, then shows the server's account of it.
-import '../elements/import-steps.js';
 import { startCopying } from '../copy.js';
 import { age, SECOND } from '../format.js';
+import { morphInert } from '../morph.js';
 
 const FIRST_MS = 80;
 const EVERY_MS = 500;
 const PATIENCE_MS = 4000;
 let every = FIRST_MS;
-const steps = document.querySelector('import-steps[data-state-url]');
+const steps = document.querySelector('.steps[data-state-url]');
 
 startCopying();
 if (steps) ask();
@@ -18,9 +18,9 @@ async function ask() {
   try {
     const answer = await fetch(steps.dataset.stateUrl, { headers: { Accept: 'application/json' } });
     if (!answer.ok) throw new Error(answer.statusText);
-    const { ended, seconds, waits, steps: now } = await answer.json();
+    const { ended, seconds, waits, html } = await answer.json();
     if (ended) { location.reload(); return; }
-    steps.update(now);
+    morphInert(steps, ...new DOMParser().parseFromString(html, 'text/html').body.children);
     document.querySelector('[data-elapsed]').textContent = waits || `Running for ${age(seconds * SECOND)}`;
   } catch {
     wait = PATIENCE_MS;
