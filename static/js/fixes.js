@@ -1,6 +1,5 @@
 // What is said of tried changes.
 import { count, plural } from './format.js';
-import { parts } from './rich.js';
 
 // Which of two comes first: `rank` part by part.
 export function better({ rank: a }, { rank: b }) {
@@ -8,16 +7,16 @@ export function better({ rank: a }, { rank: b }) {
   return at < 0 ? 0 : a[at] - b[at];
 }
 
-// One sentence about all of them, in parts. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
+// One sentence about all of them, with names in backticks. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
 export function summary({ total, as_it_is: asItIs, silent }, found) {
-  if (asItIs) return [['lead', 'Needs no change.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued.`)];
+  if (asItIs) return `Needs no change. ${asItIs}. The pod is still queued.`;
   const untried = silent.length ? ` Unsupported: ${silent.join(' and ')}.` : '';
-  if (!total) return [['lead', 'No suggested fixes.'], ['', ` No candidate changes.${untried}`]];
+  if (!total) return `No suggested fixes. No candidate changes.${untried}`;
   const useful = found.filter(({ outcome }) => outcome === 'fits').length;
-  if (!useful) return [['lead', 'No suggested fixes.'], ['', ` ${plural(total, 'change')} evaluated; none makes the pod schedulable.${untried}`]];
+  if (!useful) return `No suggested fixes. ${plural(total, 'change')} evaluated; none makes the pod schedulable.${untried}`;
   const all = total === 1 ? 'it helps' : 'all help';
   const some = `${count(useful)} ${useful === 1 ? 'helps' : 'help'}`;
-  return [['', `${plural(total, 'change')} evaluated, ${useful === total ? all : some}.`]];
+  return `${plural(total, 'change')} evaluated, ${useful === total ? all : some}.`;
 }
 
 const LEADING = 3;

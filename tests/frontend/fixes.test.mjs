@@ -2,15 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { better, describeRest, selectLeading, summary } from '../../static/js/fixes.js';
-import { parts } from '../../static/js/rich.js';
 
-const told = (answer, found) => summary(answer, found).map(([, text]) => text).join('');
 const asked = (total, more = {}) => ({ seq: 1284, total, as_it_is: '', silent: [], ...more });
 const [fits, none] = [{ outcome: 'fits' }, { outcome: 'no help' }];
-
-test('a name that decides is bold and has no backticks', () => {
-  assert.deepEqual(parts('no label **`zone=a`** on `b`'), [['', 'no label '], ['bold', 'zone=a'], ['', ' on '], ['code', 'b']]);
-});
 
 test('fixes come in the order of their ranks, part by part', () => {
   const [a, b, c] = [[0, 0, 1, 0.25, 3], [0, 0, 1, 0.5, 1], [2, 0, 0, 0, 0]].map((rank) => ({ rank }));
@@ -18,25 +12,15 @@ test('fixes come in the order of their ranks, part by part', () => {
   assert.equal(better(a, a), 0);
 });
 
-test('names and what decides are marked, nothing else is', () => {
-  assert.deepEqual(parts('Ask for **6** gpu on `node-1` <b>now</b>'), [
-    ['', 'Ask for '],
-    ['bold', '6'],
-    ['', ' gpu on '],
-    ['code', 'node-1'],
-    ['', ' <b>now</b>'],
-  ]);
-});
-
 test('one sentence tells how many were tried, and says openly that none was found', () => {
-  assert.equal(told(asked(4), [fits, fits, fits, none]), '4 changes evaluated, 3 help.');
-  assert.equal(told(asked(1), [fits]), '1 change evaluated, it helps.');
-  assert.equal(told(asked(2), [none, none]), 'No suggested fixes. 2 changes evaluated; none makes the pod schedulable.');
-  assert.equal(told(asked(0), []), 'No suggested fixes. No candidate changes.');
-  assert.match(told(asked(1, { silent: ['A', 'B'] }), [none]), / Unsupported: A and B\.$/);
-  assert.doesNotMatch(told(asked(1, { silent: ['A'] }), [fits]), /Unsupported/);
+  assert.equal(summary(asked(4), [fits, fits, fits, none]), '4 changes evaluated, 3 help.');
+  assert.equal(summary(asked(1), [fits]), '1 change evaluated, it helps.');
+  assert.equal(summary(asked(2), [none, none]), 'No suggested fixes. 2 changes evaluated; none makes the pod schedulable.');
+  assert.equal(summary(asked(0), []), 'No suggested fixes. No candidate changes.');
+  assert.match(summary(asked(1, { silent: ['A', 'B'] }), [none]), / Unsupported: A and B\.$/);
+  assert.doesNotMatch(summary(asked(1, { silent: ['A'] }), [fits]), /Unsupported/);
   const fine = asked(0, { as_it_is: 'Lands on `n1`' });
-  assert.equal(told(fine, []), 'Needs no change. Lands on n1. The pod is still queued.');
+  assert.equal(summary(fine, []), 'Needs no change. Lands on `n1`. The pod is still queued.');
 });
 
 test('risky fixes lead only if nothing else helps, and the rest is named for what it is', () => {

@@ -2,13 +2,12 @@
 // Every request tries a few; the rows grow until all are told.
 import { csrf } from '../commands.js';
 import { startCopying } from '../copy.js';
-import { announce, h, icon, meter, setMeter } from '../dom.js';
+import { announce, h, icon, meter, sentence, setMeter } from '../dom.js';
 import { better, describeRest, selectLeading, summary } from '../fixes.js';
 import { fetchWithRetry } from '../retry.js';
 import { count } from '../format.js';
 import { morphElement } from '../morph.js';
 import { then } from '../past.js';
-import { drawn } from '../rich.js';
 
 const PAUSE_MS = 1500; // after the last news, before all is tried anew
 
@@ -82,7 +81,7 @@ class FixList extends HTMLElement {
   end(answer) {
     this.dataset.state = 'done';
     this.progress.classList.add('hide');
-    this.words.replaceChildren(...drawn(summary(answer, this.found)));
+    this.words.replaceChildren(...sentence(summary(answer, this.found)));
     if (this.dataset.pod) announce(this.words.textContent, this);
   }
 
