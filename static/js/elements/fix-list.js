@@ -2,7 +2,7 @@
 // Every request tries a few; the rows grow until all are told.
 import { csrf } from '../commands.js';
 import { startCopying } from '../copy.js';
-import { announce, h, icon, meter, sentence, setMeter } from '../dom.js';
+import { announce, h, icon, keyed, meter, sentence, setMeter } from '../dom.js';
 import { better, describeRest, selectLeading, summary } from '../fixes.js';
 import { fetchWithRetry } from '../retry.js';
 import { count } from '../format.js';
@@ -114,19 +114,16 @@ class FixList extends HTMLElement {
   // Rows that stay keep their focus, and what was opened in them.
   drawRows(shown) {
     const hadFocus = this.rows.contains(document.activeElement);
-    const rows = shown.map((fix) => renewRow(this.rows.querySelector(`#fix-${fix.id}`)?.parentElement, fix.html));
-    for (const row of [...this.rows.children]) if (!rows.includes(row)) row.remove();
-    rows.forEach((row, at) => this.rows.children[at] === row || this.rows.insertBefore(row, this.rows.children[at] ?? null));
+    keyed(this.rows, shown, ({ id }) => id, () => h('li'), renewRow);
     if (hadFocus && !this.rows.contains(document.activeElement)) this.words.focus();
   }
 }
 
-function renewRow(row, html) {
+function renewRow(row, { html }) {
   const fresh = new DOMParser().parseFromString(html, 'text/html').querySelector('li');
   fresh.querySelector('[name=csrfmiddlewaretoken]')?.setAttribute('value', csrf());
-  for (const { id } of row?.querySelectorAll('[open]') ?? []) fresh.querySelector(`#${id}`)?.setAttribute('open', '');
-  if (row) morphElement(row, fresh);
-  return row ?? fresh;
+  for (const { id } of row.querySelectorAll('[open]')) fresh.querySelector(`#${id}`)?.setAttribute('open', '');
+  morphElement(row, fresh);
 }
 
 async function ask(address, from, at) {
