@@ -40,12 +40,9 @@ class ForecastBar:
         return has_reached_end(self.forecast.end_us, self.forecast.end_seq, self.now_us, self.log.state_seq)
 
     @property
-    def awaits_run(self) -> bool:
-        return self.forecast is None or (self.forecast.has_work and not self.has_ended)
-
-    @property
     def is_unplayed(self) -> bool:
-        return self.awaits_run and not self.log.latest_change.has_steps
+        awaits_run = self.forecast is None or (self.forecast.has_work and not self.has_ended)
+        return awaits_run and not self.log.latest_change.has_steps
 
     @property
     def requeued(self) -> str:

@@ -41,3 +41,10 @@ def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: Fore
     add_change(line, cluster, bar)
     line.set_headline(write_forecast_headline(Moment(cluster, line, bar, Position(cluster.seq), None)))
     return line
+
+
+def _awaits_run(bar: ForecastBar) -> bool:
+    return bar.forecast is None or (bar.forecast.has_work and not bar.has_ended)
+
+
+awaits_run = property(_awaits_run)

@@ -1,4 +1,4 @@
-"""Deprecated: `dashboard.board.status.ties` returns a tie's words, and changes no line."""
+"""Deprecated: `dashboard.board.status.decisions` returns a tie's words, and changes no line."""
 
 from django.urls import reverse
 

@@ -6,12 +6,11 @@ from typing import Any, NamedTuple
 from django.urls import reverse
 
 from dashboard.board.stage.cycles import is_stepped_by_user
-from dashboard.board.status.decisions import load_last_decision
+from dashboard.board.status.decisions import load_last_decision, write_tie_headline
 from dashboard.board.status.ending import describe_other_effects, write_end_headline
 from dashboard.board.status.resting import write_demo_headline
 from dashboard.board.status.results import load_report
 from dashboard.board.status.schemas import Headline, Moment, StatusLine, StatusPage
-from dashboard.board.status.ties import write_tie_headline
 from dashboard.board.status.troubles import write_problem_headline
 from dashboard.board.status.wording import choose_headline, choose_saved_headline, write_forecast_headline
 from dashboard.common.forecasts import ForecastBar
@@ -25,8 +24,10 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycles import cycle_record
 from scheduler.selectors.edits import EditLog, number_edits
+from scheduler.selectors.history import Position
 from scheduler.selectors.refusals import is_refusal_of
 from scheduler.selectors.run_end import RunEnd
+from scheduler.services.edit_marks import group_commands
 from scheduler.store.visibility import reveal_values
 
 
@@ -100,7 +101,9 @@ def introduce_demo(cluster: Cluster, seq: int, usual: Words) -> Words:
 
 
 def describe_tie_choice(line: StatusLine, cluster: Cluster, usual: Words) -> Words:
-    headline = write_tie_headline(line, cluster, Headline(why_url=usual.why_url))
+    headline = write_tie_headline(
+        Moment(cluster, line, None, Position(cluster.seq), None), Headline(why_url=usual.why_url)
+    )
     return (
         usual._replace(sentence=headline.effect, note=headline.note, shows_edit=True) if headline.shows_edit else usual
     )
@@ -108,7 +111,7 @@ def describe_tie_choice(line: StatusLine, cluster: Cluster, usual: Words) -> Wor
 
 def list_command_rows(log: EditLog) -> Sequence[Edit]:
     """Return the edits of the latest command that can matter to scheduling."""
-    return next(reversed(log.change_commands), [])
+    return next(reversed(group_commands(log.change_rows)), [])
 
 
 def add_title(line: StatusLine, title: str, effect: Words, next_step: str = "") -> Words:

@@ -137,12 +137,6 @@ class EditLog:
         return self.state_seq > (self.last.end_seq if self.last else self.snapshot_seq)
 
     @property
-    def change_commands(self) -> list[list[Edit]]:
-        """The `change_rows` of each command."""
-        rows = iter(self.change_rows)
-        return [[next(rows) for _ in command] for command in self.latest_change.commands]
-
-    @property
     def outcome(self) -> EditOutcome | None:
         """The last edit's outcome, if nothing has happened since."""
         return self.last.outcome if self.last and not self.is_stepped else None
@@ -203,17 +197,13 @@ def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
     lineage = store.lineage(cluster.pk, first_seq)
     marks = select_kept(load_edit_marks(cluster.pk), lineage)
     for edit in load_edit_rows(cluster.pk, [first_seq]):
-        return _count_edits(marks), edit
+        return len(group_commands(marks)), edit
     raise Edit.DoesNotExist(f"No edit begins at event {first_seq}.")
 
 
 def number_edits(parts: Iterable[Edit | EditMark]) -> dict[int, int]:
     """Map the first event of each part to its edit's number. Successive parts of one command are one edit."""
     return {part.first_seq: number for number, own in enumerate(group_commands(parts), 1) for part in own}
-
-
-def _count_edits(parts: Iterable[EditMark]) -> int:
-    return max(number_edits(parts).values(), default=0)
 
 
 def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
@@ -224,7 +214,7 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
     kept = select_kept(marks, lineage)
     if not kept and lineage[-1].after < seq:
         return EditLog(snapshot, seq)
-    numbers, total = number_edits(kept), _count_edits(kept)
+    numbers, total = number_edits(kept), len(group_commands(kept))
     unlisted = _count_unlisted([mark.session for mark in kept])
     listed = tuple(load_edit_rows(cluster_id, [mark.first_seq for mark in kept[unlisted:]]))
     edits = tuple(
@@ -245,9 +235,7 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
     if lineage[-1].after < seq:
         return EditLog(snapshot, seq, edits, total, 0, earlier, carried, rows=listed)
     previous = store.lineage(cluster_id, seq - 1)
-    restorable = _count_edits(
-        mark for mark in marks if mark.first_seq > lineage[-2].last and is_in_lineage(previous, mark.first_seq)
-    )
+    restorable = len(group_commands(mark for mark in select_kept(marks, previous) if mark.first_seq > lineage[-2].last))
     return EditLog(snapshot, lineage[-2].last, edits, total, restorable, earlier, carried, rows=listed)
 
 

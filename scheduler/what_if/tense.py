@@ -21,6 +21,8 @@ class Tense(Enum):
             words = [(("is", "are") if self is Tense.PRESENT else ("was", "were"))[number != 1], adverb]
         elif self is Tense.PAST:
             words = [adverb, _IRREGULAR_PAST.get(verb) or f"{verb.removesuffix('e')}ed"]
+        elif verb == "have":
+            words = [adverb, "has" if number == 1 else verb]
         else:
             words = [adverb, verb if number != 1 else f"{verb}es" if verb.endswith("o") else f"{verb}s"]
         return " ".join(filter(None, words))

@@ -1,14 +1,19 @@
 """Gives the status line the sentence of a cycle. One that is not the last step is named by its number."""
 
-from dashboard.board.status.schemas import Moment
+from dataclasses import replace
+
+from dashboard.board.edits.menu import read_latest_result
+from dashboard.board.status.schemas import Headline, Moment
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.cycles.schemas import CycleView
+from scheduler.engine.formatting import join_sentences
+from scheduler.services.ties import find_choice_edit
 from scheduler.store.visibility import reveal_values
 
 
-def load_last_decision(moment: Moment) -> CycleView | None:
-    with reveal_values():  # no cycle reads a sensitive value
-        cycle = load_latest_cycle(moment.cluster, moment.position.seq)
+def load_last_decision(moment: Moment, phase: str = "") -> CycleView | None:
+    with reveal_values():  # as the board does: no cycle reads a sensitive value
+        cycle = load_latest_cycle(moment.cluster, moment.position.seq, phase)
     return cycle.view if cycle else None
 
 
@@ -16,3 +21,20 @@ def describe_decision(moment: Moment, cycle: CycleView) -> str:
     if moment.steps and moment.steps.cycle == cycle["number"]:
         return moment.line.details["Last step"]
     return f"Cycle {cycle['run_number']:,} · {cycle.get('headline') or cycle['sentence']}"
+
+
+def write_tie_headline(moment: Moment, usual: Headline) -> Headline:
+    """Return `usual`, unless the latest edit has just decided a tie. It then has that edit's forecast and buttons."""
+    cluster, line = moment.cluster, moment.line
+    has_own_actions = bool(usual.why_url or line.skip)
+    if not line.log.change_rows or line.page.kind != "lanes" or has_own_actions:
+        return usual
+    cycle = load_last_decision(moment)
+    if cycle is None or (tie := cycle["tie"]) is None or "overruled" not in tie:
+        return usual
+    choice = find_choice_edit(cluster.pk, cycle["popped_seq"])
+    if choice is None or choice.first_seq != line.log.change_rows[-1].first_seq:
+        return usual
+    forecast = read_latest_result(cluster, line.log).sentence
+    note = join_sentences(f"Edit {line.log.change_numbers[-1]}: the draw gave `{tie['overruled']}`.", forecast)
+    return replace(usual, title="", effect=line.details["Last step"], note=note, shows_edit=True)

@@ -42,7 +42,7 @@ def write_end_headline(moment: Moment) -> Headline:
 
 def _tells_of_try(moment: Moment, end: RunEnd) -> bool:
     """A page without a note has the result of a Try, unless it must tell of a problem that it does not show."""
-    worst = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end, frozenset())
+    worst = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end)
     return bool(list_targets(moment.line.log.change_rows)) and not worst.effect
 
 
@@ -52,7 +52,7 @@ def describe_other_effects(moment: Moment, end: RunEnd, *, is_refused_change: bo
     has_note = moment.line.page.kind == "lanes"
     if has_note and (report := load_report(moment, end)):
         return join_sentences(report.effects if is_refused_change else "", report.older)
-    problem = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end, frozenset())
+    problem = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end)
     return join_sentences(problem.effect, explain_problem(end) if has_note else "")
 
 
@@ -82,11 +82,12 @@ def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headli
     """Return how things stand. A problem never follows good news in one line, which may lose its last clause."""
     cluster, line = moment.cluster, moment.line
     lead, troubles = _choose_lead(moment), list_troubles(end)
-    worst = write_problem_headline(line.page, cluster, troubles, end, frozenset())
+    worst = write_problem_headline(line.page, cluster, troubles, end)
     tells_losses = line.page.kind == "lanes" or not troubles  # other pages tell one problem, and fold the rest
     problem = join_sentences(worst.effect, end.losses.unreplaced if tells_losses else "")
     problem = problem or join_sentences(*list_vanished_faults(cluster, line.log))
-    standing = _describe_standing(moment, end)
+    is_in_heading = end.changed and get_object_url(cluster, end.changed) == line.page.path
+    standing = "" if is_in_heading else end.standing
     ends_with_cycle = moment.steps and moment.steps.cycle is not None and not hasattr(cluster, "mirror")
     if tells_cycle and ends_with_cycle and not troubles and (cycle := load_last_decision(moment)):
         decision, worst = line.details["Last step"], replace(worst, subject=parse_subject_key(f"Pod/{cycle['pod']}"))
@@ -97,11 +98,6 @@ def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headli
         return replace(worst, effect=sentence, note=explain_problem(end) if troubles else standing)
     fullness = load_fullness(cluster)
     return replace(worst, effect=fullness.requests, note=end.remarks or fullness.zone_shortage)
-
-
-def _describe_standing(moment: Moment, end: RunEnd) -> str:
-    is_in_heading = end.changed and get_object_url(moment.cluster, end.changed) == moment.line.page.path
-    return "" if is_in_heading else end.standing
 
 
 def _choose_lead(moment: Moment) -> str:

@@ -3,13 +3,13 @@
 from django.urls import reverse
 
 from dashboard.board.edits.menu import read_latest_result
+from dashboard.board.status.decisions import load_last_decision
 from dashboard.board.status.markers import CUT_SHORT, PARTIAL, PAST, list_markers
 from dashboard.board.status.resting import load_input_gaps
 from dashboard.board.status.schemas import Moment, State, StatusLine, StatusPage
 from dashboard.board.status.titles import list_change_fields, list_change_titles, number_change
 from dashboard.board.status.wording import choose_headline, choose_saved_headline
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
-from dashboard.cycles.presenters.loading import load_latest_cycle
 from scheduler.analysis.caveats import SUPPLY_TYPES
 from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
@@ -20,7 +20,6 @@ from scheduler.selectors.refusals import describe_refusal, is_refusal_of
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Steps, format_wait
 from scheduler.services.purposes import describe_assumptions
-from scheduler.store.visibility import reveal_values
 
 
 def present_status(
@@ -38,26 +37,26 @@ def present_status(
     line.is_at_start = log.state_seq == log.start_seq
     line.is_complete = steps is not None or not needs_steps(cluster, page, log, bar, past)
     line.has_new_forecast = bar is not None and bar.is_new
-    position = past or Position(cluster.seq)
+    moment = Moment(cluster, line, bar, past or Position(cluster.seq), steps)
     if past:
         line.markers.append(PAST)
     if steps:
-        _add_steps(line, cluster, position, steps)
+        _add_steps(moment, steps)
     if line.state in ("forecast", "end", "unchanged") and (steps or cluster.refused_evictions):
-        line.refusal = describe_refusal(cluster, position.seq)
+        line.refusal = describe_refusal(cluster, moment.position.seq)
     if line.refusal and line.state == "forecast" and not any(is_refusal_of(cluster, row) for row in log.change_rows):
         line.state = "end" if end else "step"  # without the buttons of an earlier command
     add_change(line, cluster, bar)
     if line.state == "reversal":
         line.markers = []  # the edits menu has them
     if end:
-        _add_end(line, cluster, end)
-    elif cluster.wanted_reason and not past:
+        _add_end(line, end)
+    if end or (cluster.wanted_reason and not past):
         line.details["Run"] = cluster.wanted_reason
     if log.reversal and line.state in ("reversal", "past") and page.kind == "lanes":
         line.details["Undo"] = log.reversal.text
-    line.set_headline(choose_headline(Moment(cluster, line, bar, position, steps)))
-    if page.kind == "lanes" and (gaps := load_input_gaps(cluster, log.latest_change.last_seq, position.seq)):
+    line.set_headline(choose_headline(moment))
+    if page.kind == "lanes" and (gaps := load_input_gaps(cluster, log.latest_change.last_seq, moment.position.seq)):
         line.markers.append(PARTIAL)
         line.details["Input"] = gaps
     if end and end.typeless_pool:
@@ -75,17 +74,17 @@ def present_saved_status(
     is_last = position == Position(cluster.seq)
     end = steps.outlook.end
     line = StatusLine(StatusPage("lanes", ""), log, "end" if end else "step", is_done=is_last)
-    _add_steps(line, cluster, position, steps)
+    moment = Moment(cluster, line, build_forecast_bar(cluster, log) if end else None, position, steps)
+    _add_steps(moment, steps)
     line.is_first = line.is_at_start = position == Position(first_seq)
     if log.change_rows:
         _add_stored_outcome(line, cluster)
     if end:
-        _add_end(line, cluster, end)
+        _add_end(line, end)
     elif is_last:
         line.details["Next"] = ""
     line.details["Cycle"] = line.details["Run"] = ""  # they are about the server
-    bar = build_forecast_bar(cluster, log) if end else None
-    line.set_headline(choose_saved_headline(Moment(cluster, line, bar, position, steps)))
+    line.set_headline(choose_saved_headline(moment))
     return line
 
 
@@ -118,24 +117,17 @@ def _choose_state(
     return "step" if log.change_rows or log.latest_change.has_steps else "unchanged"
 
 
-def _add_steps(line: StatusLine, cluster: Cluster, position: Position, steps: Steps) -> None:
-    line.details["Last step"] = _describe_last_step(cluster, position, steps)
+def _add_steps(moment: Moment, steps: Steps) -> None:
+    """A cycle gets the sentence that the board's picture comes with."""
+    cluster, line, _, position, _ = moment
+    line.details["Last step"] = steps.last
+    if steps.cycle is not None and (cycle := load_last_decision(moment, position.phase)):
+        line.details["Last step"] = join_sentences(cycle.get("headline") or cycle["sentence"], steps.besides_cycle)
     if steps.cycle and (number := count_in_run(cluster.pk, position.seq, steps.cycle)) != steps.cycle:
         line.details["Cycle"] = f"Cycle {number:,} of this run is cycle {steps.cycle} in commands and addresses."
     line.details["Now"] = steps.progress
     if not steps.outlook.end:
         line.details["Next"] = steps.outlook.text
-
-
-def _describe_last_step(cluster: Cluster, position: Position, steps: Steps) -> str:
-    """A cycle gets the sentence that the board's picture comes with."""
-    if steps.cycle is None:
-        return steps.last
-    with reveal_values():  # as the board does: no cycle reads a sensitive value
-        cycle = load_latest_cycle(cluster, position.seq, position.phase)
-    if cycle is None:
-        return steps.last
-    return join_sentences(cycle.view.get("headline") or cycle.view["sentence"], steps.besides_cycle)
 
 
 def add_change(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
@@ -151,15 +143,12 @@ def add_change(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> N
     is_played = log.latest_change.has_steps or bool(bar and line.state == "end")
     if is_played and (is_saved or is_too_late) and line.state != "forecast":
         return
-    if bar is None:
-        _add_stored_outcome(line, cluster)
-        return
-    if bar.forecast:
+    if bar and bar.forecast:
         line.markers += list_markers(bar.forecast.outcome, log, len(bar.forecast.skipped))
     elif is_saved:
         _add_stored_outcome(line, cluster)
-    line.awaits_forecast = bar.forecast is None and not bar.failure
-    _add_forecast(line, cluster, bar)
+    if bar:
+        _add_forecast(line, cluster, bar)
 
 
 def _add_stored_outcome(line: StatusLine, cluster: Cluster) -> None:
@@ -179,6 +168,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
         line.compare_url = _link_comparison(cluster, bar.edits[0].first_seq)
     line.details[number_change(line.log, bar)] = join_sentences(titles, line.refusal or bar.heading, bar.details)
     line.requeued = bar.requeued
+    line.awaits_forecast = forecast is None and not bar.failure
     if line.state == "forecast" and not bar.edits[-1].replaced_seq:  # else it says who went back, and what is skipped
         line.details.pop("Last step", "")
     if forecast is None:
@@ -194,9 +184,8 @@ def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
         line.drawn_seq = cluster.seq if forecast.is_drawable and not is_refused else 0
 
 
-def _add_end(line: StatusLine, cluster: Cluster, end: RunEnd) -> None:
+def _add_end(line: StatusLine, end: RunEnd) -> None:
     line.details["Now"] = join_sentences(*end.losses, end.standing)
-    line.details["Run"] = cluster.wanted_reason
     if end.is_cut_short and CUT_SHORT not in line.markers:
         line.markers.append(CUT_SHORT)
     if end.timer_us is not None:

@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from functools import partial
-from typing import NamedTuple
 
 from django.urls import reverse
 
@@ -25,11 +24,6 @@ from scheduler.what_if.forecast.table import Rank, Row
 from scheduler.what_if.tense import Tense
 
 
-class _Finding(NamedTuple):
-    sentence: str
-    subject: ObjectKey | None = None
-
-
 def load_report(moment: Moment, end: RunEnd) -> "_Report | None":
     """Return None if no change has come before the run, or the run is too long."""
     log = moment.line.log
@@ -45,38 +39,38 @@ class _Report:
         edit = moment.line.log.change_rows[-1]
         self._outcome = screen_outcome(moment.cluster, edit) if edit.forecast or edit.outcome else None
         self._told = frozenset[ObjectKey]()
-        self._harms: list[_Finding] = []  # the worst first
-        self._others: list[_Finding] = []
+        self._harms: list[Headline] = []  # the worst first
+        self._others: list[Headline] = []
         self._add_table()
         cause = "" if self._harms else explain_problem(end)  # the result explains its own harm
         if not self._harms and (harm := self._tell_own_trouble() or self._describe_hidden_failure()):
             self._harms.append(harm)
         describe = partial(write_problem_headline, moment.line.page, moment.cluster, list_troubles(end), end)
         self.older = join_sentences(describe(self._told).effect, cause)  # a problem that the change has not caused
-        self._why_url = describe(frozenset()).why_url
+        self._why_url = describe().why_url
 
     def _add_table(self) -> None:
         table = self._result.table
         for rows in order_groups(table, list_targets(self._moment.line.log.change_rows)):
             findings = self._harms if rows[0].is_harmed or rows[0].preemptions else self._others
-            findings.append(_Finding(f"{describe_rows(table, rows, Tense.PRESENT)}.", find_subject(rows)))
+            findings.append(Headline(f"{describe_rows(table, rows, Tense.PRESENT)}.", subject=find_subject(rows)))
             self._told |= _list_told([row for row in rows if row.is_harmed and not row.preemptions])
 
-    def _tell_own_trouble(self) -> _Finding | None:
+    def _tell_own_trouble(self) -> Headline | None:
         """Return the worst problem of what the change has written or moved, such as a rollout that has stopped."""
         moved = {row.owner for row in self._result.table.rows if row.rank is Rank.MOVED and not row.is_short}
         own = select_troubles(list_troubles(self._end), (self._result.updated | moved) - self._told)
         if not own:
             return None
         self._told |= set(own[0].keys)
-        problem = write_problem_headline(self._moment.line.page, self._moment.cluster, own, self._end, frozenset())
-        return _Finding(problem.effect, problem.subject) if problem.effect else None
+        problem = write_problem_headline(self._moment.line.page, self._moment.cluster, own, self._end)
+        return problem if problem.effect else None
 
-    def _describe_hidden_failure(self) -> _Finding | None:
+    def _describe_hidden_failure(self) -> Headline | None:
         outcome = self._outcome
         if outcome is None or not outcome.is_hidden or outcome.verdict != "fails" or self._moment.line.refusal:
             return None
-        return _Finding(outcome.played_heading or outcome.heading, next(iter(outcome.failing), None))
+        return Headline(outcome.played_heading or outcome.heading, subject=next(iter(outcome.failing), None))
 
     @property
     def effects(self) -> str:
@@ -85,7 +79,10 @@ class _Report:
     def write_headline(self) -> Headline:
         cluster, result = self._moment.cluster, self._result
         nothing = f"{capitalize(describe_rest(result.table, Tense.PAST))}."
-        (effect, subject), *rest = [*self._harms, *self._others] or [_Finding(nothing, *result.table.requeued[:1])]
+        worst, *rest = self._harms + self._others or [
+            Headline(nothing, subject=next(iter(result.table.requeued), None))
+        ]
+        effect = worst.effect
         if not result.was_at_rest and result.table.rows:
             effect = f"Since then, {effect[0].lower()}{effect[1:]}"
         cause = join_sentences("" if self._is_on_own_page() else result.cause, self._describe_doubt())
@@ -101,7 +98,7 @@ class _Report:
             effect,
             problems or _join_findings(rest),
             name_change(cluster, self._moment.line.log, self._is_over),
-            subject,
+            worst.subject,
             links,
             self._why_url,
             note_kind="problem" if problems and not self._harms else "answer",
@@ -132,8 +129,8 @@ class _Report:
         return "" if self._harms else outcome.played_heading or outcome.heading
 
 
-def _join_findings(findings: Sequence[_Finding]) -> str:
-    return join_sentences(*(finding.sentence for finding in findings))
+def _join_findings(findings: Sequence[Headline]) -> str:
+    return join_sentences(*(finding.effect for finding in findings))
 
 
 def _list_told(rows: Sequence[Row]) -> frozenset[ObjectKey]:

@@ -23,7 +23,7 @@ def name_change(cluster: Cluster, log: EditLog, is_over: Callable[[ObjectKey], b
         title = load_command_title(cluster, rows)
         return title.finished if title.finished and title.awaited and all(map(is_over, title.awaited)) else title.text
 
-    first, *later = log.change_commands
+    first, *later = group_commands(log.change_rows)
     if not later:
         return f"{name_command(first)}."
     rest = f"Made {count(len(later), 'more edit')}" if later[1:] else name_command(later[0])
@@ -40,14 +40,14 @@ def number_change(log: EditLog, bar: ForecastBar | None = None) -> str:
 
 def list_change_titles(cluster: Cluster, log: EditLog) -> str:
     """Return a sentence for each of the change's first edits."""
-    commands = log.change_commands
+    commands = group_commands(log.change_rows)
     rest = f"Made {count(len(commands) - _MAX_DETAILED, 'more edit')}." if commands[_MAX_DETAILED:] else ""
     return join_sentences(*(f"{summarize_command(cluster, rows)}." for rows in commands[:_MAX_DETAILED]), rest)
 
 
 def list_change_fields(cluster: Cluster, log: EditLog) -> list[tuple[str, ChangedField]]:
     """Return the first changed values that the titles of the change's first edits lack."""
-    titles = (load_command_title(cluster, rows) for rows in log.change_commands[:_MAX_DETAILED])
+    titles = (load_command_title(cluster, rows) for rows in group_commands(log.change_rows)[:_MAX_DETAILED])
     return [(make_plain(format_name(key)), field) for title in titles for key, field in title.fields][:_MAX_FIELDS]
 
 

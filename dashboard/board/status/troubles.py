@@ -11,6 +11,7 @@ from scheduler.engine.formatting import count, format_name, join_sentences
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.selectors.run_end import RunEnd
+from scheduler.what_if.tense import Tense
 
 
 class _Trouble(NamedTuple):
@@ -21,31 +22,23 @@ class _Trouble(NamedTuple):
     cause: str = ""
 
 
+def _inflect(verb: str, rest: str, tense: Tense = Tense.PRESENT) -> tuple[str, str]:
+    return f"{tense.inflect(verb)} {rest}", f"{tense.inflect(verb, 2)} {rest}"
+
+
 def list_troubles(end: RunEnd) -> list[_Trouble]:
     """Return the run's problems, the worst first."""
-    pending = _Trouble(end.pending, "pod", ("is Pending", "are Pending"), "both")
+    pending = _Trouble(end.pending, "pod", _inflect("be", "Pending"), "both")
     only_unready = not (end.pending or end.stranded) and set(end.short) <= set(end.unready)
     lacking = () if only_unready else end.short
-    short = _Trouble(lacking, "workload", ("is short of pods", "are short of pods"), "both", end.why_short)
+    short = _Trouble(lacking, "workload", _inflect("be", "short of pods"), "both", end.why_short)
     troubles = [
         *((short, pending) if end.short[1:] else (pending, short)),
-        _Trouble(end.refused, "object", ("was refused", "were refused"), "neither"),
+        _Trouble(end.refused, "object", _inflect("be", "refused", Tense.PAST), "neither"),
         _Trouble(end.stranded, "pod", ("is on a down or missing node", "are on down or missing nodes"), "problems"),
-        _Trouble(
-            end.unready,
-            "workload",
-            ("has pods that are not Ready", "have pods that are not Ready"),
-            "both",
-            cause=end.why_unready,
-        ),
-        _Trouble(end.evicted, "workload", ("keeps losing pods", "keep losing pods"), "neither"),
-        _Trouble(
-            end.outdated,
-            "workload",
-            ("has old pods", "have old pods"),
-            "neither",
-            cause=end.why_outdated,
-        ),
+        _Trouble(end.unready, "workload", _inflect("have", "pods that are not Ready"), "both", end.why_unready),
+        _Trouble(end.evicted, "workload", _inflect("keep", "losing pods"), "neither"),
+        _Trouble(end.outdated, "workload", _inflect("have", "old pods"), "neither", end.why_outdated),
     ]
     return [trouble for trouble in troubles if trouble.keys]
 
@@ -63,7 +56,7 @@ def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[Object
 
 
 def write_problem_headline(
-    page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey]
+    page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey] = frozenset()
 ) -> Headline:
     """Return the worst problem that the page does not show, unless its objects are `told` of, and link to why."""
     problems_url = reverse("problems", args=(cluster.name,))

@@ -6,12 +6,11 @@ from dataclasses import replace
 from django.urls import reverse
 
 from dashboard.board.edits.menu import read_latest_result
-from dashboard.board.status.decisions import describe_decision, load_last_decision
+from dashboard.board.status.decisions import describe_decision, load_last_decision, write_tie_headline
 from dashboard.board.status.ending import describe_other_effects, write_end_headline
 from dashboard.board.status.markers import PAST
 from dashboard.board.status.resting import write_demo_headline
-from dashboard.board.status.schemas import Headline, Moment, State, StatusLine
-from dashboard.board.status.ties import write_tie_headline
+from dashboard.board.status.schemas import Headline, Moment, State
 from dashboard.board.status.titles import name_change, name_last_edit, number_change
 from dashboard.board.status.troubles import list_troubles, write_problem_headline
 from scheduler import store
@@ -28,7 +27,7 @@ def choose_headline(moment: Moment) -> Headline:
         return _describe_refusal(moment)
     headline = _DESCRIBERS[moment.line.state](moment)
     if moment.line.state in ("step", "end") and moment.steps and moment.steps.cycle:
-        headline = write_tie_headline(moment.line, moment.cluster, headline)
+        headline = write_tie_headline(moment, headline)
     is_live_mirror = hasattr(moment.cluster, "mirror") and moment.line.state != "past"
     if is_live_mirror and moment.is_on_board and moment.steps and (cycle := load_last_decision(moment)):
         decision = describe_decision(moment, cycle)  # the next event would replace it before it could be read
@@ -58,8 +57,10 @@ def _describe_refusal(moment: Moment) -> Headline:
 def _describe_past(moment: Moment) -> Headline:
     line, log = moment.line, moment.line.log
     headline = _describe_recorded_step(moment)
+    if log.reversal and line.page.kind == "lanes":  # above a picture, the sentence stays about that
+        return replace(headline, note=log.reversal.text, note_kind="plain")
     if log.reversal:
-        return _mention_reversal(line, headline)
+        return Headline(log.reversal.text)
     if log.change_rows and not log.latest_change.has_steps and _has_warning(moment):  # the past has no forecast
         label = number_change(log, moment.bar)
         return replace(headline, note=f"{label}: {line.details[label]}")
@@ -102,7 +103,7 @@ def write_forecast_headline(moment: Moment) -> Headline:
     reason = outcome.explanation if outcome and not is_in_table else ""
     following = _describe_next(steps.outlook) if steps else ""
     if steps and (end := steps.outlook.end) and outcome and outcome.verdict != "fails":
-        following = write_problem_headline(line.page, cluster, list_troubles(end), end, frozenset()).effect
+        following = write_problem_headline(line.page, cluster, list_troubles(end), end).effect
     return Headline(bar.heading, join_sentences(reason, following), title)
 
 
@@ -140,14 +141,6 @@ def _describe_recorded_step(moment: Moment) -> Headline:
         title = name_last_edit(cluster, line.log)
         return Headline(_describe_queue(cluster, position), _describe_next(steps.outlook), title)
     return _describe_position(moment)
-
-
-def _mention_reversal(line: StatusLine, usual: Headline) -> Headline:
-    """Say what was taken back. Above a picture, the sentence stays about that, and this is the note."""
-    assert line.log.reversal is not None
-    if line.page.kind == "lanes":
-        return replace(usual, note=line.log.reversal.text, note_kind="plain")
-    return Headline(line.log.reversal.text)
 
 
 def _describe_queue(cluster: Cluster, position: Position) -> str:
