@@ -7,7 +7,7 @@ from scheduler import store
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
-from scheduler.services.edit_wording import Update
+from scheduler.services.edit_wording import Change, Update, describe_edits
 from scheduler.services.forecasts import peek_pair
 from scheduler.services.history import is_in_lineage
 from scheduler.services.latest_change import find_latest_change
@@ -40,7 +40,7 @@ def find_last_edit(cluster: Cluster, ranges: list[store.EventRange]) -> Edit | N
 
 
 def list_update_wordings(kind: str, subject: str, update: Update) -> Iterator[str]:
-    yield summarize_update(kind, subject, update).text
+    yield summarize_update((kind, "", ""), subject, update).text
 
 
 def join_subject(action: str, subject: str) -> str:
@@ -57,3 +57,7 @@ def load_edit_ranges(cluster_id: int) -> dict[int, int]:
 def has_pair(cluster: Cluster, edits: Sequence[Edit]) -> bool:
     """Return whether `get_pair` would answer without simulating."""
     return peek_pair(cluster, edits) is not None
+
+
+def describe_change(cluster_id: int, first: int, last: int) -> Change:
+    return describe_edits(cluster_id, [Edit(first_seq=first, last_seq=last)])

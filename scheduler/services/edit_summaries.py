@@ -1,8 +1,6 @@
 """Names a whole command for a headline: in the past tense, with its values, and true before any step has followed."""
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime
-from typing import NamedTuple
 
 from django.db.models import QuerySet
 
@@ -14,31 +12,26 @@ from scheduler.engine.formatting import capitalize, count, format_name, join_wor
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
-from scheduler.services.changed_fields import ChangedField, list_changed_fields, make_plain
+from scheduler.services.changed_fields import list_changed_fields, make_plain
 from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.edit_wording import (
     CHANGE_PROFILES,
+    EditsKey,
     MainChange,
     describe_edit,
     describe_settings,
     find_main_change,
+    identify_edits,
     pluralize_kind,
     select_edit_events,
 )
-from scheduler.services.helm_commands import is_helm_session, name_command, read_release_status
+from scheduler.services.helm_commands import find_command, is_helm_session, read_release_status
 from scheduler.services.purposes import read_purpose
-from scheduler.services.update_summaries import summarize_update
+from scheduler.services.update_summaries import CommandTitle, summarize_update
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import reveal_values
+from scheduler.what_if.tense import Tense
 
-_VERBS = {"Add": "Added", "Change": "Changed", "Delete": "Deleted", "Recreate": "Recreated"}
-_HELM_VERBS = {
-    "Install Helm release": ("install", "Installed"),
-    "Upgrade Helm release": ("upgrade", "Upgraded"),
-    "Roll back Helm release": ("roll back", "Rolled back"),
-    "Update Helm release": ("update", "Updated"),
-    "Uninstall Helm release": ("uninstall", "Uninstalled"),
-}
 _SETTINGS = {
     "Cancel scenario": "Cancelled scenario",
     "Change profiles": "Changed profiles",
@@ -55,41 +48,35 @@ _SETTINGS = {
 }
 
 
-class _CommandTitle(NamedTuple):
-    """Its clauses have markup, as in "Scaled `shop/web` from 6 to 8"."""
-
-    text: str
-    finished: str = ""  # replaces `text` once the drain or the restart of the `awaited` objects is over
-    awaited: Sequence[ObjectKey] = ()
-    fields: Sequence[tuple[ObjectKey, ChangedField]] = ()  # the changed values, unless `text` has them
-
-
-_titles: LRUCache[tuple[int, datetime, int, int], _CommandTitle] = LRUCache(2_000)
+_titles: LRUCache[EditsKey, CommandTitle] = LRUCache(2_000)
 
 
 def summarize_command(cluster: Cluster, rows: Sequence[Edit]) -> str:
     return load_command_title(cluster, rows).text
 
 
-def load_command_title(cluster: Cluster, rows: Sequence[Edit]) -> _CommandTitle:
+def load_command_title(cluster: Cluster, rows: Sequence[Edit]) -> CommandTitle:
     """Return the title of the command whose edits are `rows`."""
-    key = cluster.pk, cluster.created, rows[0].first_seq, rows[-1].last_seq
-    return _titles.get_or_create(key, lambda: _name_command(cluster, rows))
+    return _titles.get_or_create(identify_edits(cluster, rows), lambda: _name_command(cluster, rows))
 
 
-def _name_command(cluster: Cluster, rows: Sequence[Edit]) -> _CommandTitle:
+def _name_command(cluster: Cluster, rows: Sequence[Edit]) -> CommandTitle:
     first, events = rows[0], select_edit_events(cluster.pk, rows)
     if is_helm_session(first.session) and (release := _name_release(events)):
-        return _CommandTitle(release)
+        return CommandTitle(release)
     purpose = read_purpose(first)
     tried = make_plain(cluster.applied_fix if is_applied_fix(cluster, first) else purpose.title)
     main = find_main_change(events, _choose_lead)
     if main is None:
-        return _CommandTitle(purpose.summary or _name_settings(cluster, first, events, tried))
+        return CommandTitle(purpose.summary or _name_settings(cluster, first, events, tried))
     title = _name_writes(main, is_drain=first.is_drain)
     if purpose.summary:
-        return _CommandTitle(purpose.summary, purpose.finished_summary, title.awaited)
-    return _CommandTitle(f"Tried “{tried}”", fields=title.fields) if tried else title
+        return CommandTitle(purpose.summary, purpose.finished_summary, title.awaited)
+    return CommandTitle(f"Tried “{tried}”", fields=title.fields) if tried else title
+
+
+def _tell(verb: str, rest: str) -> str:
+    return f"{capitalize(Tense.PAST.inflect(verb.lower()))} {rest}"
 
 
 def _quote(name: str) -> str:
@@ -97,13 +84,13 @@ def _quote(name: str) -> str:
 
 
 def _name_release(events: QuerySet[Event]) -> str:
-    command, status = name_command(events), read_release_status(events)
+    command, status = find_command(events), read_release_status(events)
     if command is None:
         return ""
-    (verb, past), release = _HELM_VERBS[command[0]], f"release {_quote(command[1].partition('/')[2])}"
+    verb, release = command[0], f"release {_quote(command[2])}"
     if status == "failed":
         return f"Failed to {verb} {release}"
-    return f"Started to {verb} {release}" if status.startswith("pending") else f"{past} {release}"
+    return f"Started to {verb} {release}" if status.startswith("pending") else _tell(verb, release)
 
 
 def _name_settings(cluster: Cluster, row: Edit, events: QuerySet[Event], tried: str) -> str:
@@ -180,24 +167,22 @@ def _name_objects(keys: Iterable[ObjectKey]) -> str:
     return f"{'budget' if kind == 'PodDisruptionBudget' else noun} {names[0]}"
 
 
-def _name_writes(main: MainChange, *, is_drain: bool) -> _CommandTitle:
+def _name_writes(main: MainChange, *, is_drain: bool) -> CommandTitle:
     subject, kind = _name_objects(main.keys), main.keys[0][0]
     nodes = [("Node", "", name) for name in main.nodes if name]
     if main.verb == "Drain" or (is_drain and (nodes or kind == "Node")):
         drained = nodes or main.keys
-        return _CommandTitle(
+        return CommandTitle(
             f"Started a drain of {_name_objects(drained)}", f"Drained {_name_objects(drained)}", drained
         )
     if main.verb == "Evict":
-        return _CommandTitle(f"Evicted {subject} from {_name_objects(nodes)}" if nodes else f"Evicted {subject}")
+        return CommandTitle(f"Evicted {subject} from {_name_objects(nodes)}" if nodes else f"Evicted {subject}")
     others = set(main.others) - set(main.keys)
     rest = f", with {count(len(others), 'other change')}" if others else ""
-    summaries = [summarize_update(kind, subject, update) for update in main.updates]
+    updates = list(zip(main.keys, main.updates, strict=False))
+    summaries = [summarize_update(key, subject, update) for key, update in updates]
     first = summaries[0] if len({summary.text for summary in summaries}) == 1 else None
-    if first and first.is_restart:
-        return _CommandTitle(first.text + rest, f"Restarted {subject}{rest}", main.keys)
     if first and not first.fields:
-        return _CommandTitle(first.text + rest)
-    updates = zip(main.keys, main.updates, strict=False)
+        return CommandTitle(first.text + rest, first.finished and first.finished + rest, first.awaited and main.keys)
     fields = [(key, field) for key, update in updates for field in list_changed_fields(kind, update.old, update.new)]
-    return _CommandTitle((first.text if first else f"{_VERBS[main.verb]} {subject}") + rest, fields=fields)
+    return CommandTitle((first.text if first else _tell(main.verb, subject)) + rest, fields=fields)

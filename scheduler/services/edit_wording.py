@@ -79,7 +79,12 @@ class MainChange:
     nodes: tuple[str, ...] = ()
 
 
-_changes: LRUCache[tuple[int, datetime, int, int], Change] = LRUCache(2_000)
+EditsKey = tuple[int, datetime, int, int]
+_changes: LRUCache[EditsKey, Change] = LRUCache(2_000)
+
+
+def identify_edits(cluster: Cluster, edits: Sequence[Edit]) -> EditsKey:
+    return cluster.pk, cluster.created, edits[0].first_seq, edits[-1].last_seq
 
 
 def describe_edit(cluster: Cluster, row: Edit) -> Change:
@@ -95,16 +100,11 @@ def describe_edit(cluster: Cluster, row: Edit) -> Change:
 
 def describe_command(cluster: Cluster, rows: Sequence[Edit]) -> Change:
     """Do `describe_edits`, cached, for consecutive edits of a run."""
-    key = cluster.pk, cluster.created, rows[0].first_seq, rows[-1].last_seq
-    return _changes.get_or_create(key, lambda: describe_edits(cluster.pk, rows))
+    return _changes.get_or_create(identify_edits(cluster, rows), lambda: describe_edits(cluster.pk, rows))
 
 
 def describe_carried_edit(title: str, refusal: str) -> str:
     return f"The edit “{title}” is skipped: {refusal}." if refusal else f"The edit “{title}” is repeated."
-
-
-def describe_change(cluster_id: int, first: int, last: int) -> Change:
-    return _describe_events(Event.objects.filter(cluster_id=cluster_id, seq__range=(first, last)).order_by("seq"))
 
 
 def describe_edits(cluster_id: int, edits: Sequence[Edit]) -> Change:

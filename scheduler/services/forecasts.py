@@ -19,6 +19,7 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import WorkloadGroup, group_table
 from scheduler.services.edit_marks import group_commands, is_applied_fix
+from scheduler.services.edit_wording import EditsKey, identify_edits
 from scheduler.services.history import is_in_lineage
 from scheduler.services.purposes import list_targets, read_purpose
 from scheduler.services.remaining_steps import load_snapshot_facts
@@ -52,8 +53,7 @@ class Forecast(NamedTuple):
 
 
 _MAX_SAVED_OWNERS = 60  # more than the lanes draw
-_Key = tuple[int, datetime, int, int]
-_forecasts: LRUCache[_Key, Forecast] = LRUCache(256)
+_forecasts: LRUCache[EditsKey, Forecast] = LRUCache(256)
 _unsimulated: LRUCache[tuple[int, datetime], Unsimulated] = LRUCache(32)
 
 
@@ -61,7 +61,7 @@ def _measure_pair(pair: RunPair) -> int:
     return sum(count_objects(run.after) + len(run.events) for run in (pair.without, pair.edited))
 
 
-_pairs: LRUCache[_Key, RunPair] = LRUCache(2, _measure_pair)
+_pairs: LRUCache[EditsKey, RunPair] = LRUCache(2, _measure_pair)
 
 
 def list_edits_since(cluster: Cluster, since: int, seq: int) -> list[Edit]:
@@ -77,22 +77,22 @@ def is_forecastable(cluster: Cluster, edit: Edit) -> bool:
 
 
 def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
-    return _forecasts.get(_build_key(cluster, edits))
+    return _forecasts.get(identify_edits(cluster, edits))
 
 
 def peek_pair(cluster: Cluster, edits: Sequence[Edit]) -> RunPair | None:
-    return _pairs.get(_build_key(cluster, edits))
+    return _pairs.get(identify_edits(cluster, edits))
 
 
 def get_forecast(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> Forecast:
     """Return the forecast of consecutive edits."""
-    key = _build_key(cluster, edits)
+    key = identify_edits(cluster, edits)
     return _forecasts.get_or_create(key, lambda: summarize_pair(get_pair(cluster, edits, progress), edits[-1]))
 
 
 def get_pair(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> RunPair:
     """Return the runs of `get_forecast`, for its picture. Do not modify them."""
-    return _pairs.get_or_create(_build_key(cluster, edits), lambda: play_edits(cluster, edits, progress))
+    return _pairs.get_or_create(identify_edits(cluster, edits), lambda: play_edits(cluster, edits, progress))
 
 
 def save_forecast(edit: Edit, forecast: Forecast, earlier: Sequence[Edit] = ()) -> None:
@@ -179,10 +179,6 @@ def _mask_inputs(
     hidden = [masker.mask_event(before, event) for event in history]
     masked.is_masked |= hidden != history
     return masked, hidden, [masker.mask_event(before, event) for event in shared]
-
-
-def _build_key(cluster: Cluster, edits: Sequence[Edit]) -> _Key:
-    return cluster.pk, cluster.created, edits[0].first_seq, edits[-1].last_seq
 
 
 def load_unsimulated(cluster_id: int, progress: Progress | None = None) -> Unsimulated:

@@ -20,7 +20,7 @@ _SESSION_PREFIX = "helm:"  # kubectl's sessions have no colon
 _RECORD_TYPE = "helm.sh/release.v1"
 _RECORD_KEY = re.compile(r"Secret/([^/]+)/sh\.helm\.release\.v1\.(.+)\.v([0-9]+)")
 _OUTCOMES = ("deployed", "failed", "uninstalled")
-_ACTIONS = {"pending-install": "Install", "pending-upgrade": "Upgrade", "pending-rollback": "Roll back"}
+_ACTIONS = {"pending-install": "install", "pending-upgrade": "upgrade", "pending-rollback": "roll back"}
 
 
 def name_open_session(actor: str) -> str:
@@ -72,14 +72,19 @@ def close_session(cluster_id: int, session: str, seq: int) -> None:
 
 def name_command(rows: QuerySet[EventRow]) -> tuple[str, str] | None:
     """Return the action and the release, if the command's events show them."""
+    command = find_command(rows)
+    return (f"{command[0].capitalize()} Helm release", "/".join(command[1:])) if command else None
+
+
+def find_command(rows: QuerySet[EventRow]) -> tuple[str, str, str] | None:
+    """Return a verb such as "roll back", and the release's namespace and name."""
     changes = rows.values_list("kind", "object_key")
     records = {kind: match for kind, key in changes if (match := _RECORD_KEY.fullmatch(key))}
     if added := records.get("ObjectAdded"):
         payload = rows.filter(kind="ObjectAdded", object_key=added[0]).values_list("payload", flat=True)[0]
-        action = _ACTIONS.get(_get_status(payload["manifest"]), "Update")
-        return f"{action} Helm release", f"{added[1]}/{added[2]}"
+        return _ACTIONS.get(_get_status(payload["manifest"]), "update"), added[1], added[2]
     if deleted := records.get("ObjectDeleted"):
-        return "Uninstall Helm release", f"{deleted[1]}/{deleted[2]}"
+        return "uninstall", deleted[1], deleted[2]
     return None
 
 

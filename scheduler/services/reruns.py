@@ -19,7 +19,7 @@ from scheduler.models.edit import Edit
 from scheduler.services.clusters import cluster_reset
 from scheduler.services.commit import Committed, check_writable, write
 from scheduler.services.edit_marks import load_snapshot_seq
-from scheduler.services.edit_wording import KEEP_SETTINGS, describe_carried_edit, describe_change
+from scheduler.services.edit_wording import KEEP_SETTINGS, describe_carried_edit, describe_configuration_change
 from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
 from scheduler.services.projection.deletions import hold_deletions
@@ -156,7 +156,8 @@ def _keeps_state(cluster_id: int, event: Event) -> bool:
     if isinstance(change, ObjectUpdated):
         return {"spec": {}} | change.manifest == {"spec": {}} | load_base(cluster_id, event.seq, change)
     if isinstance(change, ProfileChanged):
-        return describe_change(cluster_id, event.seq, event.seq).action == KEEP_SETTINGS
+        row = EventRow.objects.get(cluster_id=cluster_id, seq=event.seq)
+        return describe_configuration_change(row).action == KEEP_SETTINGS
     return event.kind == "ClusterEventRecorded"
 
 

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import Taint, get_kind
+from scheduler.engine.objects import ObjectKey, Taint, get_kind
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import follow_path
 from scheduler.engine.objects.workloads import find_templates
@@ -21,26 +21,29 @@ _OUTER_FIELD = re.compile(
 )  # of a label such as "nodeSelector.disk", but not "nvidia.com/gpu"
 
 
-class _UpdateSummary(NamedTuple):
-    text: str  # a clause in the past tense
-    fields: Sequence[ChangedField] = ()  # all that have changed, unless `text` has their values
-    is_restart: bool = False
+class CommandTitle(NamedTuple):
+    """Its clauses have markup, as in "Scaled `shop/web` from 6 to 8"."""
+
+    text: str
+    finished: str = ""  # replaces `text` once the drain or the restart of the `awaited` objects is over
+    awaited: Sequence[ObjectKey] = ()
+    fields: Sequence[tuple[ObjectKey, ChangedField]] = ()  # the changed values, unless `text` has them
 
 
-def summarize_update(kind: str, subject: str, update: Update) -> _UpdateSummary:
+def summarize_update(key: ObjectKey, subject: str, update: Update) -> CommandTitle:
     paths = {path for path in update.paths if not path.startswith("metadata.annotations")}  # each apply changes one
     if update.cordon and not paths:
-        return _UpdateSummary(f"{update.cordon}ed {subject}")
-    if paths == {"spec.replicas"} and get_kind(kind).is_workload:
+        return CommandTitle(f"{update.cordon}ed {subject}")
+    if paths == {"spec.replicas"} and get_kind(key[0]).is_workload:
         old, new = (read_field(version["spec"].get("replicas"), int, 1) for version in (update.old, update.new))
-        return _UpdateSummary(f"Scaled {subject} from {old:,} to {new:,}")
+        return CommandTitle(f"Scaled {subject} from {old:,} to {new:,}")
     if len(paths) == 1 and _read_restart(update.new) not in (None, _read_restart(update.old)):
-        return _UpdateSummary(f"Started a restart of {subject}", is_restart=True)
-    fields = list_changed_fields(kind, update.old, update.new)
+        return CommandTitle(f"Started a restart of {subject}", f"Restarted {subject}", [key])
+    fields = [(key, field) for field in list_changed_fields(key[0], update.old, update.new)]
     if update.cordon:
-        return _UpdateSummary(f"{update.cordon}ed and changed {subject}", fields)
-    if text := _describe_marks(kind, subject, update, paths):
-        return _UpdateSummary(text)
+        return CommandTitle(f"{update.cordon}ed and changed {subject}", fields=fields)
+    if text := _describe_marks(key[0], subject, update, paths):
+        return CommandTitle(text)
     return _describe_fields(subject, fields)
 
 
@@ -63,18 +66,18 @@ def _describe_marks(kind: str, subject: str, update: Update, paths: set[str]) ->
     return f"{lead} {values}" if added else f"Removed {noun}{'s' * bool(removed[1:])} {values} from {subject}"
 
 
-def _describe_fields(subject: str, fields: Sequence[ChangedField]) -> _UpdateSummary:
+def _describe_fields(subject: str, fields: Sequence[tuple[ObjectKey, ChangedField]]) -> CommandTitle:
     if not fields:
-        return _UpdateSummary(f"Changed {subject}")
-    first = fields[0]
+        return CommandTitle(f"Changed {subject}")
+    first = fields[0][1]
     if first.is_item and not fields[1:] and NO_VALUE in (first.old, first.new):
         form = "Added {} to {}" if first.old == NO_VALUE else "Removed {} from {}"
-        return _UpdateSummary(form.format(first.label, subject), fields)
-    values = ", ".join(f"{field.label} {field.old} → {field.new}" for field in fields)
-    if len(values) <= _MAX_VALUES_LENGTH and all(field.old != field.new for field in fields):  # else they are masked
-        return _UpdateSummary(f"Changed {subject}: {values}")
-    names = dict.fromkeys(_OUTER_FIELD.sub(r"\1", field.label) for field in fields)
-    return _UpdateSummary(f"Changed {subject}: {list_some(names, 2)}", fields)
+        return CommandTitle(form.format(first.label, subject), fields=fields)
+    values = ", ".join(f"{field.label} {field.old} → {field.new}" for _, field in fields)
+    if len(values) <= _MAX_VALUES_LENGTH and all(field.old != field.new for _, field in fields):  # else they are masked
+        return CommandTitle(f"Changed {subject}: {values}")
+    names = dict.fromkeys(_OUTER_FIELD.sub(r"\1", field.label) for _, field in fields)
+    return CommandTitle(f"Changed {subject}: {list_some(names, 2)}", fields=fields)
 
 
 def _read_restart(manifest: Manifest) -> object:

@@ -3,7 +3,8 @@
 from enum import Enum, auto
 
 _IRREGULAR_PAST = {"become": "became", "fit": "fit", "get": "got", "go": "went", "lose": "lost", "set": "set"}
-_IRREGULAR_PAST |= {"have": "had", "shrink": "shrank", "stop": "stopped"}
+_IRREGULAR_PAST |= {"cancel": "cancelled", "have": "had", "keep": "kept", "let": "let", "retry": "retried"}
+_IRREGULAR_PAST |= {"roll back": "rolled back", "shrink": "shrank", "stop": "stopped"}
 
 
 class Tense(Enum):
