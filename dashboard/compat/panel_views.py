@@ -92,7 +92,7 @@ def get_drawn_pair(request: HttpRequest, cluster: Cluster) -> tuple[Edit, RunPai
         pair = forecasts.get_pair(cluster, bar.edits, GivingWay())
     except PodiumError as error:
         raise Http404(f"No forecast: {error}") from error
-    if pair.is_exhausted:
+    if pair.edited.is_exhausted or pair.without.is_exhausted:
         raise Http404("The run is too long to forecast.")
     if pair.undecided:
         raise Http404("No forecast: another scheduler decides where pods go.")

@@ -47,7 +47,7 @@ class Words(NamedTuple):
 
 def _convert(headline: Headline, *, is_forecast: bool = False) -> Words:
     return Words(
-        headline.sentence,
+        join_sentences(headline.title, headline.effect),
         headline.note,
         (headline.title or headline.effect.replace("**", "")) if is_forecast else "",
         headline.links,

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
+from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.workloads import find_controller
 from scheduler.compat.edit_run import EditRun
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some, name_objects
@@ -12,14 +13,12 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.edit_outcome import (
     EditOutcome,
-    find_own_row,
-    has_only_cuts,
     judge_outcome,
     list_caveat_texts,
-    list_failing_rows,
 )
 from scheduler.what_if.headings import describe_downtime, name_workloads
 from scheduler.what_if.in_place import describe_in_place
+from scheduler.what_if.releases.dips import REPLICAS_CUT
 from scheduler.what_if.result import FAILING, Result, WorkloadResult, describe_launches, merge_by_owner
 
 
@@ -114,3 +113,18 @@ def _describe_replicas(row: WorkloadResult) -> str:
     if row.status in FAILING and not row.is_short:
         return f"`{format_name(row.key)}` cannot finish this change"
     return f"`{format_name(row.key)}` has {row.describe_replicas()}"
+
+
+def find_own_row(assessment: EditAssessment, result: Result) -> WorkloadResult | None:
+    """Return the row of the edited workload, if the edit changed exactly one."""
+    return next((row for row in merge_by_owner(result.workloads) if {row.key} == assessment.edited_owners), None)
+
+
+def list_failing_rows(assessment: EditAssessment, result: Result) -> list[WorkloadResult]:
+    """Return a row for each owner that fails, the edited one first."""
+    rows = (row for row in merge_by_owner(result.workloads) if row.status in FAILING)
+    return sorted(rows, key=lambda row: {row.key} != assessment.edited_owners)
+
+
+def has_only_cuts(result: Result) -> bool:
+    return all(caveat.code == REPLICAS_CUT for caveat in select_level(result.caveats, Level.BLOCKER))

@@ -4,9 +4,10 @@ from collections.abc import Iterator, Sequence
 from enum import Enum
 from itertools import groupby
 
+from scheduler.compat.edit_run_outcome import list_failing_rows
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
-from scheduler.what_if.edit_outcome import list_failing_rows, looks_whole
+from scheduler.what_if.edit_outcome import looks_whole
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect
 from scheduler.what_if.forecast.headlines import describe_rows, group_rows
@@ -77,3 +78,10 @@ def explain_failure(pair: RunPair) -> str:
 
 def list_clauses(result: Result, effects: Sequence[Effect], tense: Tense) -> list[str]:
     return [describe_effects(list(alike), tense) for _, alike in groupby(effects, lambda effect: effect.fate)]
+
+
+def _is_exhausted(pair: RunPair) -> bool:
+    return pair.edited.is_exhausted or pair.without.is_exhausted
+
+
+is_exhausted = property(_is_exhausted)

@@ -1,6 +1,6 @@
 """Groups the workloads that a change harms by cause. The board, its lanes and What-if all show these groups."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
@@ -14,8 +14,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count, format_name, strip_markup
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.reports.tables import Name
-from scheduler.what_if.fit_errors import describe_cause as describe_cause
-from scheduler.what_if.fit_errors import explain_fit_errors
+from scheduler.what_if.fit_errors import describe_cause, explain_fit_errors
 from scheduler.what_if.forecast.table import Rank, Row, Table
 from scheduler.what_if.result import WorkloadResult, list_harmed, merge_by_owner
 from scheduler.what_if.tense import Tense
@@ -133,11 +132,8 @@ def recount_groups(
     """Give the harmed workloads the counts of another moment. After the end, those that have recovered are left out."""
     recounted = []
     for group in groups:
-        if not group.is_harmed:
-            recounted.append(group)
-            continue
-        members = []
-        for member in group.members:
+        members = [] if group.is_harmed else group.members
+        for member in group.members if group.is_harmed else ():
             summary = summaries.get(member.key)
             if summary is None and not has_ended:
                 members.append(replace(member, ready=0))
@@ -154,23 +150,18 @@ def _name_group(group: WorkloadGroup, moment: Moment, *, is_first: bool) -> str:
     number, members = len(group.members), group.members
     are_pods = all(member.key[0] == "Pod" for member in members)
     subject = count(number, "pod") if are_pods else count(number, "workload") if is_first else f"{number:,}"
-    tense = Tense.PRESENT if moment == "ended" else Tense.CONDITIONAL
-    if group.fate == "down":
-        return f"{subject} {'went' if moment == 'ended' else 'would go'} down for a while"
-    if group.fate == "short":
-        verb = "would be" if moment != "ended" else "was" if number == 1 else "were"
-        return f"{subject} more {verb} short for a while"
+    tense = Tense.CONDITIONAL if moment != "ended" else Tense.PRESENT if group.is_harmed else Tense.PAST
     is_final = moment != "running"  # otherwise the members have their present counts
-    if group.fate == "other":
-        return f"{subject} {tense.inflect('be', number)} harmed"
-    if are_pods:
-        return f"{subject} {tense.inflect('be', number)} Pending"
-    if group.fate == "pending":
-        verb = "would have" if moment != "ended" else "has" if number == 1 else "have"
-        has_one = is_final and all(member.pending == 1 for member in members)
-        return f"{subject} {verb} {'a Pending pod' if has_one else 'Pending pods'}"
+    has_one = is_final and all(member.pending == 1 for member in members)
     lacks_one = is_final and all(member.is_desired_known and member.desired - member.ready == 1 for member in members)
-    return f"{subject} {tense.inflect('lack', number)} {'a pod' if lacks_one else 'pods'}"
+    verb, rest = {
+        "down": ("go", "down for a while"),
+        "short": ("be", "short for a while"),
+        "other": ("be", "harmed"),
+        "pending": ("be", "Pending") if are_pods else ("have", "a Pending pod" if has_one else "Pending pods"),
+        "lacking": ("be", "Pending") if are_pods else ("lack", "a pod" if lacks_one else "pods"),
+    }[group.fate]
+    return f"{subject}{' more' if group.fate == 'short' else ''} {tense.inflect(verb, number)} {rest}"
 
 
 class HarmRow(NamedTuple):
@@ -201,10 +192,7 @@ class HarmColumn:
 
 def arrange_groups(groups: Sequence[WorkloadGroup], moment: Moment) -> list[HarmColumn]:
     """Return at most three columns. The workloads that recover share the last, if it is free."""
-    kinds = defaultdict[str, int](int)
-    for group in groups:
-        for member in group.members:
-            kinds[format_name(member.key)] += 1
+    kinds = Counter(format_name(member.key) for group in groups for member in group.members)
     columns: list[HarmColumn] = []
     for group in groups:
         rows = [_build_row(group, member, moment, kinds[format_name(member.key)] > 1) for member in group.members]
@@ -238,12 +226,14 @@ def _explain_group(group: WorkloadGroup, moment: Moment) -> str:
     return group.cause
 
 
+def begin_row(key: ObjectKey, cause: str, down_seconds: int, shares_name: bool) -> HarmRow:
+    figure = f"down {age(down_seconds * SECOND_US)}" if down_seconds else ""
+    return HarmRow(Name(format_name(key), key), key, api_kind(key[0]) if shares_name else "", cause, figure=figure)
+
+
 def _build_row(group: WorkloadGroup, member: _GroupedWorkload, moment: Moment, shares_name: bool) -> HarmRow:
-    kind = api_kind(member.key[0]) if shares_name else ""
-    row = HarmRow(Name(format_name(member.key), member.key), member.key, kind, member.cause)
-    if not group.is_harmed:
-        return row._replace(figure=f"down {age(member.down_seconds * SECOND_US)}" if member.down_seconds else "")
-    if member.key[0] == "Pod" or not member.desired:  # it has no replicas to count
+    row = begin_row(member.key, member.cause, 0 if group.is_harmed else member.down_seconds, shares_name)
+    if not group.is_harmed or member.key[0] == "Pod" or not member.desired:  # it has no replicas to count
         return row
     when = " now" if moment == "running" else ""
     figure = format_replicas(member.ready, member.desired, member.is_desired_known) + when

@@ -12,7 +12,7 @@ from scheduler.analysis.workload_changes import is_updated
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.events import CycleFinished, Event
 from scheduler.engine.formatting import join_sentences
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -67,7 +67,7 @@ def load_command_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> Co
 
 def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandResult:
     cluster_id, first_seq = cluster.pk, edits[0].first_seq
-    before, after = _copy_state(cluster_id, first_seq - 1), _copy_state(cluster_id, seq)
+    before, after = store.read_with(cluster_id, first_seq - 1, fork), store.read_with(cluster_id, seq, fork)
     events = list(store.events_in(cluster_id, store.clip_ranges(store.lineage(cluster_id, seq), first_seq - 1)))
     played = _LoggedRun(after, PodLives(before, after), events)
     for event in events:
@@ -76,7 +76,8 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
     forecast = read_effects(cluster, edits[-1])
     is_as_foreseen = any(event.at_us == forecast.end_us for event in events)  # `--until idle` can lead elsewhere
     groups = forecast.groups if is_as_foreseen and forecast.has_ended(after.recorded_us, seq) else ()
-    written = _list_written(edits, events)
+    own_seqs = {seq for edit in edits for seq in range(edit.first_seq, edit.last_seq + 1)}
+    written = list_written_keys(event for event in events if event.seq in own_seqs)
     updated = frozenset(key for key in written if is_updated(before.cluster.get(*key), after.cluster.get(*key)))
     table = _build_table(
         _LoggedRun(before, PodLives(before, before)),
@@ -93,16 +94,6 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
         was_at_rest=has_run_ended(cluster_id, before, first_seq - 1),
         preempting_cycle=next((cycle.number for cycle in cycles if cycle.decision.get("victims")), None),
     )
-
-
-def _list_written(edits: Sequence[Edit], events: Sequence[Event]) -> list[ObjectKey]:
-    own_seqs = {seq for edit in edits for seq in range(edit.first_seq, edit.last_seq + 1)}
-    return list_written_keys(event for event in events if event.seq in own_seqs)
-
-
-def _copy_state(cluster_id: int, seq: int) -> Simulation:
-    with store.reading(cluster_id, seq) as state:
-        return fork(state)
 
 
 def _build_table(
@@ -135,13 +126,10 @@ def _explain_harm(state: Simulation, rows: list[Row]) -> str:
         return gang
     if not ends[0].pending:
         return join_causes([(end.key, end) for end in ends], partial(_explain_missing, state))
-    pods = [pod for end in ends for pod in sorted(end.pending, key=_read_creation_time, reverse=True)]
+    newest_first = partial(sorted, key=lambda pod: pod.metadata.creation_timestamp or "", reverse=True)
+    pods = [pod for end in ends for pod in newest_first(end.pending)]
     cause = describe_waiting(state, pods)
     if ends[0].key[0] == "Pod":
         return cause
     whose = "their" if ends[1:] else "its"
     return join_sentences(f"{len(pods):,} of {whose} pods {'are' if pods[1:] else 'is'} Pending.", cause)
-
-
-def _read_creation_time(pod: Pod) -> str:
-    return pod.metadata.creation_timestamp or ""

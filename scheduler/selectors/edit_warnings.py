@@ -79,26 +79,17 @@ def _is_unblocked(cluster: Cluster, seq: int, row: Edit, outcome: EditOutcome) -
     """Return whether the forecast was only that a budget blocks a drain, and no drain waits any more."""
     if not (row.is_drain or outcome.blocked_nodes) or outcome.verdict != "fails" or outcome.doubted:
         return False
-    with store.reading(cluster.pk, seq) as state:
-        return not state.node_timers.drains.blocked
+    return not store.read_with(cluster.pk, seq, lambda state: state.node_timers.drains.blocked)
 
 
 def list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
     """Return the snapshot's problems that Run has removed, only because it does not simulate their cause."""
     has_forecast = log.total and Edit.objects.filter(cluster_id=cluster.pk, forecast__isnull=False).exists()
-    if not (has_forecast or _is_stepped_dump(cluster, log)):
+    is_stepped = log.is_stepped and not hasattr(cluster, "mirror")
+    if not (has_forecast or (is_stepped and not store.read_with(cluster.pk, cluster.seq, is_hand_written))):
         return []
-    stuck = load_unsimulated(cluster.pk)
-    with store.reading(cluster.pk, cluster.seq) as state:
-        text = stuck.describe_placed(state)
+    text = store.read_with(cluster.pk, cluster.seq, load_unsimulated(cluster.pk).describe_placed)
     return [f"{capitalize(text)}."] if text else []
-
-
-def _is_stepped_dump(cluster: Cluster, log: EditLog) -> bool:
-    if not log.is_stepped or hasattr(cluster, "mirror"):
-        return False
-    with store.reading(cluster.pk, cluster.seq) as state:
-        return not is_hand_written(state)
 
 
 def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], since: int = 0) -> list[str]:

@@ -172,9 +172,8 @@ def _name_writes(main: MainChange, *, is_drain: bool) -> CommandTitle:
     nodes = [("Node", "", name) for name in main.nodes if name]
     if main.verb == "Drain" or (is_drain and (nodes or kind == "Node")):
         drained = nodes or main.keys
-        return CommandTitle(
-            f"Started a drain of {_name_objects(drained)}", f"Drained {_name_objects(drained)}", drained
-        )
+        names = _name_objects(drained)
+        return CommandTitle(f"Started a drain of {names}", f"Drained {names}", drained)
     if main.verb == "Evict":
         return CommandTitle(f"Evicted {subject} from {_name_objects(nodes)}" if nodes else f"Evicted {subject}")
     others = set(main.others) - set(main.keys)

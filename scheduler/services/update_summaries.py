@@ -11,8 +11,7 @@ from scheduler.engine.objects.digests import follow_path
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, format_taint
 from scheduler.fixes.placement_candidates import RESTARTED_AT
-from scheduler.services.changed_fields import NO_VALUE, ChangedField, list_changed_fields
-from scheduler.services.changed_fields import make_plain as make_plain
+from scheduler.services.changed_fields import NO_VALUE, ChangedField, list_changed_fields, make_plain
 from scheduler.services.edit_wording import Update
 
 _MAX_VALUES_LENGTH = 40  # characters, which leave half of a headline at 1,366 px to the effect

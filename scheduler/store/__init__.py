@@ -1,7 +1,8 @@
 """Loads a cluster's state at any event number (`seq`) by replaying its log, and caches states in this process."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import TypeVar
 
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.transactions import find_pending_write, is_in_effect
@@ -95,12 +96,15 @@ __all__ = [
     "read_resets",
     "read_time",
     "read_times",
+    "read_with",
     "reading",
     "repair_checkpoint",
     "restore",
     "save_checkpoint_if_due",
     "state_at",
 ]
+
+_Value = TypeVar("_Value")
 
 POOL_OBJECTS = 100_000
 _BASE_OBJECTS = 100_000
@@ -154,6 +158,12 @@ def reading(cluster_id: int, seq: int | None = None) -> Iterator[Simulation]:
         finally:
             if replay.get_change_marker(visible) == lent and is_in_effect(write):
                 restore(identity, simulation)
+
+
+def read_with(cluster_id: int, seq: int, reader: Callable[[Simulation], _Value]) -> _Value:
+    """Return what `reader` finds in the state that `reading` lends."""
+    with reading(cluster_id, seq) as state:
+        return reader(state)
 
 
 def state_at(cluster_id: int, seq: int | None = None) -> Simulation:

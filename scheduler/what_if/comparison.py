@@ -1,7 +1,7 @@
 """Compares two states as they are, such as a cluster and its branch, in the shape of a what-if result."""
 
 import dataclasses
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from msgspec import to_builtins
 from msgspec.structs import replace
@@ -98,17 +98,9 @@ def compare_states(
     result.nodes_added, result.nodes_removed = len(new_nodes - old_nodes), sorted(old_nodes - new_nodes)
     result.allocation = compare_allocation(before, after, group_by, lost)
     result.sides = [measure_side("before", before), measure_side("after", after)]
-    result.differences = [
-        Difference(key, pod.node_name, other.node_name, "", "")
-        for key, pod in before.pods.items()
-        if (other := after.pod(key)) and other.node_name != pod.node_name
-    ]
     affected = {row.key for row in result.workloads if row.status != "unaffected"}
     result.pictures.placements = list_placements(before, (row for row in new.values() if row.owner in affected))
-    result.pictures.after = list_later_tiles(before, after, lost=lost - list_lost_nodes(before))
-    result.pictures.nodes = record_nodes(before, after)
-    result.pictures.is_comparison = True
-    complete_map(result, before)
+    add_maps(result, before, after, lost - list_lost_nodes(before), before.pods)
     text = "The two states are compared as they are. Nothing is simulated."
     result.add_caveats(Caveat.assumption("compared-as-is", text))
     if any(placement.node for placement in result.pictures.placements):
@@ -118,6 +110,19 @@ def compare_states(
         _keep_failure(result, outcomes[-1])
     result.add_caveats(*(Caveat.not_checked("edit", text) for run in outcomes if run for text in run.not_checked))
     return result
+
+
+def add_maps(result: Result, old: Simulation, new: Simulation, lost: Collection[str], pods: Collection[str]) -> None:
+    """Give the result its maps, with the newly `lost` nodes, and those of the `pods` that are on another node."""
+    result.differences = [
+        Difference(key, pod.node_name, other.node_name, "", "")
+        for key, pod in old.pods.items()
+        if key in pods and (other := new.pod(key)) and other.node_name != pod.node_name
+    ]
+    result.pictures.after = list_later_tiles(old, new, lost=lost)
+    result.pictures.nodes = record_nodes(old, new)
+    result.pictures.is_comparison = True
+    complete_map(result, old)
 
 
 def _judge_copies(before: Simulation, after: Simulation, summary: WorkloadSummary) -> Caveat | None:

@@ -8,7 +8,6 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.deleted_claims import DELETED_CLAIMS
 from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.fit_errors import capitalize_phrase
-from scheduler.what_if.releases.dips import REPLICAS_CUT
 from scheduler.what_if.result import (
     FAILING,
     Result,
@@ -53,17 +52,6 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
         return self.reason if not self.reason or self.reason.endswith(".") else f"{capitalize_phrase(self.reason)}."
 
 
-def find_own_row(assessment: EditAssessment, result: Result) -> WorkloadResult | None:
-    """Return the row of the edited workload, if the edit changed exactly one."""
-    return next((row for row in merge_by_owner(result.workloads) if {row.key} == assessment.edited_owners), None)
-
-
-def list_failing_rows(assessment: EditAssessment, result: Result) -> list[WorkloadResult]:
-    """Return a row for each owner that fails, the edited one first."""
-    rows = (row for row in merge_by_owner(result.workloads) if row.status in FAILING)
-    return sorted(rows, key=lambda row: {row.key} != assessment.edited_owners)
-
-
 def list_caveat_texts(result: Result) -> list[str]:
     """Return the first doubt, the subjects of the others, and the assumptions that an outcome's details state."""
     texts = [caveat.shared_text for caveat in select_level(result.caveats, Level.UNKNOWN)[:1]]
@@ -78,12 +66,12 @@ def list_caveat_texts(result: Result) -> list[str]:
 
 def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
     """Return the outcome of a finished run, as yet without its sentences."""
-    rows, own = merge_by_owner(result.workloads), find_own_row(assessment, result)
-    failing = list_failing_rows(assessment, result)
+    rows = merge_by_owner(result.workloads)
+    own = next((row for row in rows if {row.key} == assessment.edited_owners), None)
+    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row is not own)
     stalled = (row for row in failing if looks_whole(assessment, row))
     doubted = tuple(row.key for row in (*stalled, *(row for row in rows if row.status == "unknown")))
     is_hidden = bool(doubted or result.blockers or result.unknowns)
-    codes = {caveat.code for caveat in select_level(result.caveats, Level.UNKNOWN)}
     return EditOutcome(
         result.verdict,
         heading="",
@@ -99,12 +87,12 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         pending=sum(row.pending for row in failing),
         blocked_nodes=tuple(sorted(assessment.blocked_nodes)),
         has_stuck_drain=bool(assessment.stuck_pods),
-        is_latent=is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES),
+        is_latent=is_hidden and not (doubted or result.blockers) and has_only(result, Level.UNKNOWN, *LATENT_CODES),
     )
 
 
-def has_only_cuts(result: Result) -> bool:
-    return all(caveat.code == REPLICAS_CUT for caveat in select_level(result.caveats, Level.BLOCKER))
+def has_only(result: Result, level: Level, *codes: str) -> bool:
+    return all(caveat.code in codes for caveat in select_level(result.caveats, level))
 
 
 def looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.node_tiles import NodeTile, PodGroup, PodState, TileState, list_tiles
 from scheduler.analysis.workloads import ControllerFinder, WorkloadSummary, find_top_owner
+from scheduler.engine.formatting import format_signed
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.objects import list_nodes
@@ -171,7 +172,7 @@ def _show_change(old: NodeTile | None, new: NodeTile) -> NodeTile:
     if not gain or new.state == "lost":
         return new
     state = new.state or ("receiver" if gain > 0 else "source")
-    return replace(new, state=state, badge=f"{gain:+}".replace("-", "−"))
+    return replace(new, state=state, badge=format_signed(gain))
 
 
 def _sample_usage(tiles: Iterable[NodeTile], all_nodes: int) -> list[int]:

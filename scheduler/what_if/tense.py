@@ -3,8 +3,7 @@
 from enum import Enum, auto
 
 _IRREGULAR_PAST = {"become": "became", "fit": "fit", "get": "got", "go": "went", "lose": "lost", "set": "set"}
-_IRREGULAR_PAST |= {"cancel": "cancelled", "have": "had", "keep": "kept", "let": "let", "retry": "retried"}
-_IRREGULAR_PAST |= {"roll back": "rolled back", "shrink": "shrank", "stop": "stopped"}
+_IRREGULAR_PAST |= {"have": "had", "shrink": "shrank", "stop": "stopped"}
 
 
 class Tense(Enum):
@@ -21,7 +20,8 @@ class Tense(Enum):
         elif verb == "be":
             words = [(("is", "are") if self is Tense.PRESENT else ("was", "were"))[number != 1], adverb]
         elif self is Tense.PAST:
-            words = [adverb, _IRREGULAR_PAST.get(verb) or f"{verb.removesuffix('e')}ed"]
+            stem, _, particle = verb.partition(" ")
+            words = [adverb, _IRREGULAR_PAST.get(stem) or f"{stem.removesuffix('e')}ed", particle]
         elif verb == "have":
             words = [adverb, "has" if number == 1 else verb]
         else:

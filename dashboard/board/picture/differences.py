@@ -6,20 +6,18 @@ from functools import lru_cache
 
 import msgspec
 
-from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, count, format_name, join_sentences, list_some, strip_markup
-from scheduler.engine.objects import api_kind
+from scheduler.engine.formatting import count, format_signed, join_sentences, list_some, strip_markup
 from scheduler.reports.harmed_workloads import (
     HarmColumn,
     HarmRow,
     Moment,
     WorkloadGroup,
     arrange_groups,
+    begin_row,
     build_column,
     group_table,
 )
 from scheduler.reports.picture.fragments import render_line
-from scheduler.reports.tables import Name
 from scheduler.what_if.forecast.table import Rank, Row, Table
 from scheduler.what_if.tense import Tense
 
@@ -75,13 +73,10 @@ def _find_shared_reason(rows: Sequence[Row]) -> str:
 
 
 def _build_entry(row: Row, *, shares_name: bool) -> HarmRow:
-    moves = [f"{_format_change(pods)} on {node}" for node, pods in row.moves]
+    moves = [f"{format_signed(pods)} on {node}" for node, pods in row.moves]
     details = join_sentences(strip_markup(row.reason), f"{list_some(moves)}." if moves else "")
-    is_down = row.rank is Rank.INTERRUPTED and row.down_seconds
-    figure = f"down {age(row.down_seconds * SECOND_US)}" if is_down else _sum_up(row)
-    kind = api_kind(row.owner[0]) if shares_name else ""
-    name = Name(format_name(row.owner), row.owner)
-    return HarmRow(name, row.owner, kind, details, figure=figure, is_short=row.is_short)
+    entry = begin_row(row.owner, details, row.down_seconds if row.rank is Rank.INTERRUPTED else 0, shares_name)
+    return entry._replace(figure=entry.figure or _sum_up(row), is_short=row.is_short)
 
 
 def _sum_up(row: Row) -> str:
@@ -90,8 +85,4 @@ def _sum_up(row: Row) -> str:
         return row.ready_with
     lost = sum(pods for _, pods in row.moves if pods < 0)
     gained = sum(pods for _, pods in row.moves if pods > 0)
-    return " ".join(_format_change(pods) for pods in (lost, gained) if pods)
-
-
-def _format_change(pods: int) -> str:
-    return f"{pods:+,}".replace("-", "−")
+    return " ".join(format_signed(pods) for pods in (lost, gained) if pods)

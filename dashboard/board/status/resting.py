@@ -13,11 +13,8 @@ _gaps: LRUCache[tuple[store.Identity, int], str] = LRUCache(64)
 
 
 def load_fullness(cluster: Cluster) -> Fullness:
-    def describe() -> Fullness:
-        with store.reading(cluster.pk, cluster.seq) as state:
-            return describe_fullness(state)
-
-    return _fullness.get_or_create((store.get_identity(cluster.pk), cluster.seq), describe)
+    key = store.get_identity(cluster.pk), cluster.seq
+    return _fullness.get_or_create(key, lambda: store.read_with(cluster.pk, cluster.seq, describe_fullness))
 
 
 def load_input_gaps(cluster: Cluster, change_seq: int, seq: int) -> str:

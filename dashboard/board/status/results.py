@@ -79,9 +79,8 @@ class _Report:
     def write_headline(self) -> Headline:
         cluster, result = self._moment.cluster, self._result
         nothing = f"{capitalize(describe_rest(result.table, Tense.PAST))}."
-        worst, *rest = self._harms + self._others or [
-            Headline(nothing, subject=next(iter(result.table.requeued), None))
-        ]
+        requeued = next(iter(result.table.requeued), None)
+        worst, *rest = [*self._harms, *self._others] or [Headline(nothing, subject=requeued)]
         effect = worst.effect
         if not result.was_at_rest and result.table.rows:
             effect = f"Since then, {effect[0].lower()}{effect[1:]}"

@@ -44,10 +44,6 @@ class Headline:
     note_kind: Literal["answer", "problem", "plain"] = "answer"  # a plain note gives no answer away
     shows_edit: bool = False  # whether it comes with the latest edit's buttons
 
-    @property
-    def sentence(self) -> str:
-        return join_sentences(self.title, self.effect)
-
 
 @dataclass
 class StatusLine:
@@ -90,7 +86,8 @@ class StatusLine:
     fields: Sequence[tuple[str, ChangedField]] = ()  # the changed values that the title lacks, each after its object
 
     def set_headline(self, headline: Headline) -> None:
-        self.title, self.effect, self.sentence = headline.title, headline.effect, headline.sentence
+        self.title, self.effect = headline.title, headline.effect
+        self.sentence = join_sentences(headline.title, headline.effect)
         self.note, self.subject, self.links = headline.note, headline.subject, dict(headline.links)
         self.why_url, self.shows_edit = headline.why_url, headline.shows_edit
         self.is_note_a_problem, self.is_note_plain = headline.note_kind == "problem", headline.note_kind == "plain"

@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count, format_name, join_words, name_objects
@@ -10,34 +9,27 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
 from scheduler.what_if.tense import Tense
 
-
-class _Predicate(NamedTuple):
-    verb: str
-    rest: str
-    adverb: str = ""
-
-
-_PREDICATES = {
-    Fate.UNPLACED: _Predicate("get", "a node", "never"),
-    Fate.PREEMPTED: _Predicate("be", "preempted"),
-    Fate.EVICTED: _Predicate("be", "evicted"),
-    Fate.UNREADY: _Predicate("stop", "being ready"),
-    Fate.DELETED: _Predicate("be", "deleted"),
-    Fate.REPLACED: _Predicate("be", "replaced"),
-    Fate.NOT_PREEMPTED: _Predicate("be", "preempted", "no longer"),
-    Fate.NOT_EVICTED: _Predicate("be", "evicted", "no longer"),
-    Fate.NOT_DELETED: _Predicate("be", "deleted", "no longer"),
-    Fate.PLACED: _Predicate("be", "scheduled"),
-    Fate.READY: _Predicate("become", "ready"),
-    Fate.PENDING: _Predicate("stay", "Pending"),
-    Fate.NOT_CREATED: _Predicate("be", "created", "no longer"),
-    Fate.UPDATED: _Predicate("be", "updated in place"),
-    Fate.NOT_UPDATED: _Predicate("be", "updated", "no longer"),
-    Fate.ELSEWHERE: _Predicate("go", "to {others}"),
-    Fate.LATER: _Predicate("be", "scheduled {shift} later"),
-    Fate.SOONER: _Predicate("be", "scheduled {shift} sooner"),
-    Fate.ENDS_SOONER: _Predicate("end", "{shift} sooner"),
-    Fate.ENDS_LATER: _Predicate("end", "{shift} later"),
+_PREDICATES = {  # the verb, what follows it, and its adverb
+    Fate.UNPLACED: ("get", "a node", "never"),
+    Fate.PREEMPTED: ("be", "preempted", ""),
+    Fate.EVICTED: ("be", "evicted", ""),
+    Fate.UNREADY: ("stop", "being ready", ""),
+    Fate.DELETED: ("be", "deleted", ""),
+    Fate.REPLACED: ("be", "replaced", ""),
+    Fate.NOT_PREEMPTED: ("be", "preempted", "no longer"),
+    Fate.NOT_EVICTED: ("be", "evicted", "no longer"),
+    Fate.NOT_DELETED: ("be", "deleted", "no longer"),
+    Fate.PLACED: ("be", "scheduled", ""),
+    Fate.READY: ("become", "ready", ""),
+    Fate.PENDING: ("stay", "Pending", ""),
+    Fate.NOT_CREATED: ("be", "created", "no longer"),
+    Fate.UPDATED: ("be", "updated in place", ""),
+    Fate.NOT_UPDATED: ("be", "updated", "no longer"),
+    Fate.ELSEWHERE: ("go", "to {others}", ""),
+    Fate.LATER: ("be", "scheduled {shift} later", ""),
+    Fate.SOONER: ("be", "scheduled {shift} sooner", ""),
+    Fate.ENDS_SOONER: ("end", "{shift} sooner", ""),
+    Fate.ENDS_LATER: ("end", "{shift} later", ""),
 }
 
 

@@ -2,8 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator
-from itertools import zip_longest
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from scheduler.analysis.pod_traits import identify_variant
 from scheduler.analysis.workloads import find_top_owner
@@ -66,18 +65,13 @@ def find_redrawn_owners(pair: RunPair) -> set[ObjectKey]:
     moved = {effect.owner for effect in effects} - {effect.owner for effect in effects if effect.fate != Fate.ELSEWHERE}
     if not moved:
         return set()
-    old, new = _group_bindings(pair.without), _group_bindings(pair.edited)
+    old, new = _group_decisions(pair.without), _group_decisions(pair.edited)
     return {owner for owner in moved if _is_redrawn(old[owner], new[owner])}
 
 
-class _Binding(NamedTuple):
-    node: str = ""
-    tied: tuple[str, ...] = ()
-
-
-def _is_redrawn(old: list[_Binding], new: list[_Binding]) -> bool:
-    pairs = [(was, now) for was, now in zip_longest(old, new, fillvalue=_Binding()) if was.node != now.node]
-    return bool(pairs) and all(was.node in now.tied for was, now in pairs)
+def _is_redrawn(old: list[dict[str, Any]], new: list[dict[str, Any]]) -> bool:
+    pairs = [(was, now) for was, now in zip(old, new, strict=False) if was["node"] != now["node"]]
+    return len(old) == len(new) and bool(pairs) and all(was["node"] in now.get("tied", ()) for was, now in pairs)
 
 
 def list_bindings(run: ForecastRun) -> list[CycleFinished]:
@@ -85,9 +79,9 @@ def list_bindings(run: ForecastRun) -> list[CycleFinished]:
     return [cycle for cycle in cycles if cycle.decision["outcome"] == "bound"]
 
 
-def _group_bindings(run: ForecastRun) -> defaultdict[ObjectKey, list[_Binding]]:
+def _group_decisions(run: ForecastRun) -> defaultdict[ObjectKey, list[dict[str, Any]]]:
     bindings = defaultdict(list)
     for cycle in list_bindings(run):
         for life in run.lives.by_name[cycle.pod][-1:]:
-            bindings[life.owner].append(_Binding(cycle.decision["node"], tuple(cycle.decision.get("tied", ()))))
+            bindings[life.owner].append(cycle.decision)
     return bindings

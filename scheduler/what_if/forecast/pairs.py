@@ -132,12 +132,8 @@ class RunPair:
         return all(run.after.settings.keyed_draws for run in (self.without, self.edited))
 
     @property
-    def is_exhausted(self) -> bool:
-        return self.edited.is_exhausted or self.without.is_exhausted
-
-    @property
     def has_outcome(self) -> bool:
-        return not (self.is_exhausted or self.undecided)
+        return not (self.edited.is_exhausted or self.without.is_exhausted or self.undecided)
 
     def count_launches(self) -> tuple[int, int]:
         """Return how many nodes the autoscalers have added without the edit, and with it."""

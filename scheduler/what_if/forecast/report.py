@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.engine.formatting import strip_markup
 from scheduler.what_if.assessment import list_all_workloads, list_short
+from scheduler.what_if.comparison import add_maps
 from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.edit_outcome import EditOutcome, list_caveat_texts
 from scheduler.what_if.forecast.differences import Fate
@@ -12,8 +13,7 @@ from scheduler.what_if.forecast.headlines import describe_rows
 from scheduler.what_if.forecast.marks import mark_pods, replace_marks
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import Table, get_table
-from scheduler.what_if.pictures import complete_map, list_later_tiles
-from scheduler.what_if.result import Difference, Result, merge_by_owner
+from scheduler.what_if.result import Result, merge_by_owner
 from scheduler.what_if.shared_launches import align_launches
 from scheduler.what_if.summary import Summary
 from scheduler.what_if.tense import Tense
@@ -43,17 +43,8 @@ def complete_result(pair: RunPair, outcome: EditOutcome) -> Result:
     align_launches(old, new)
     marks = mark_pods(pair, old)
     marked = {pod.info.key for node in marks.values() for pod in (*node.arrivals, *node.departures)}
-    if pair.has_keyed_draws:
-        result.differences = [
-            Difference(name, pod.node_name, other.node_name, "", "")
-            for name, pod in old.pods.items()
-            if name in marked and (other := new.pod(name)) and other.node_name != pod.node_name
-        ]
-    result.pictures.after = list_later_tiles(old, new, lost=pair.assessment.lost)
-    result.pictures.nodes = record_nodes(old, new)
-    result.pictures.is_comparison = True
-    complete_map(result, old)
-    result.pictures.nodes = replace_marks(result.pictures.nodes, record_nodes(old, old), marks)
+    add_maps(result, old, new, pair.assessment.lost, marked if pair.has_keyed_draws else ())
+    result.pictures.nodes = replace_marks(result.pictures.nodes or (), record_nodes(old, old), marks)
     result.add_caveats(Caveat.assumption("settled-first", _METHOD))
     return result
 

@@ -17,12 +17,13 @@ from scheduler.engine.formatting import (
     list_some,
 )
 from scheduler.engine.objects import ObjectKey
-from scheduler.what_if.edit_outcome import EditOutcome, has_only_cuts, judge_outcome, list_caveat_texts
+from scheduler.what_if.edit_outcome import EditOutcome, has_only, judge_outcome, list_caveat_texts
 from scheduler.what_if.forecast.headlines import describe_rest, describe_rows, order_groups
 from scheduler.what_if.forecast.node_ends import list_bindings
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.remarks import describe_context, list_remarks
 from scheduler.what_if.forecast.table import get_table, select_effects
+from scheduler.what_if.releases.dips import REPLICAS_CUT
 from scheduler.what_if.result import describe_launches
 from scheduler.what_if.tense import Tense
 
@@ -72,7 +73,8 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         clauses.insert(0, describe_blockers(pair, tense))
     launches = describe_launches(result.launches, tense=tense)
     if result.verdict == "unknown" and not (clauses or pair.assessment.deleted_claims):
-        heading = _INCOMPLETE_INPUT if _doubts_input_first(pair) else caveats.pop(0)
+        doubt = select_level(result.caveats, Level.UNKNOWN)[0]  # a warning about the input says nothing of the edit
+        heading = _INCOMPLETE_INPUT if doubt.code == "input-omission" else caveats.pop(0)
     else:
         heading = capitalize(clauses.pop(0) if clauses else _describe_no_effect(pair, tense))
         if launches and result.verdict != "fails":
@@ -83,24 +85,17 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         if claims := pair.assessment.deleted_claims:
             heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
         if result.verdict == "unknown":
-            heading += _name_gates(pair) if _doubts_only_gates(pair) else ", but a real cluster may differ"
+            heading += _name_gates(pair) or ", but a real cluster may differ"
         heading += "."
     clauses += [table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     return heading, join_sentences(*list_causes(pair), *caveats, *others)
 
 
-def _doubts_input_first(pair: RunPair) -> bool:
-    """A warning about the input says nothing of the edit, so it cannot be the heading."""
-    return select_level(pair.result.caveats, Level.UNKNOWN)[0].code == "input-omission"
-
-
-def _doubts_only_gates(pair: RunPair) -> bool:
-    """A real cluster holds a gated pod too. All that is unknown is whether something will remove the gate."""
-    return {caveat.code for caveat in select_level(pair.result.caveats, Level.UNKNOWN)} == {"scheduling-gate"}
-
-
 def _name_gates(pair: RunPair) -> str:
+    """Return "" unless all that is unknown is whether something will remove gates. A real cluster obeys them too."""
+    if {caveat.code for caveat in select_level(pair.result.caveats, Level.UNKNOWN)} != {"scheduling-gate"}:
+        return ""
     pods = list_pending_pods(pair.assessment.run.after)
     names = sorted({gate.name for pod in pods for gate in pod.spec.scheduling_gates or ()})
     return f", with the scheduling {'gates' if names[1:] else 'gate'} {list_names(names)} left in place"
@@ -118,7 +113,7 @@ def _write_reason(pair: RunPair) -> str:
     """Return the sentences that explain the heading, or "" if it needs none, or its subjects have different causes."""
     groups = order_groups(get_table(pair), pair.targets)
     if pair.result.verdict == "unknown":
-        return list_caveat_texts(pair.result)[0] if groups and not _doubts_only_gates(pair) else ""
+        return list_caveat_texts(pair.result)[0] if groups and not _name_gates(pair) else ""
     if pair.result.verdict == "ok":
         remarks = get_table(pair).stuck, *list_remarks(pair, Tense.CONDITIONAL)
         return next((f"{capitalize(remark)}." for remark in remarks if remark), "")
@@ -144,13 +139,13 @@ def _select_choices(cycles: list[CycleFinished]) -> list[tuple[str, str]]:
 
 def describe_blockers(pair: RunPair, tense: Tense) -> str:
     blockers = pair.result.blockers
-    if has_only_cuts(pair.result):
+    if has_only(pair.result, Level.BLOCKER, REPLICAS_CUT):
         names = list_objects(blocker.key for blocker in blockers)
         return f"{names} {tense.inflect('lose')} more pods than {'their' if blockers[1:] else 'its'} strategy allows"
     if stuck := pair.assessment.stuck_pods:
         return f"the drain {tense.inflect('be')} blocked: {explain_stuck_pods(pair.edited.after, stuck)}"
     titles = list_some((blocker.title for blocker in blockers), 1)
-    if all(caveat.code == "eviction" for caveat in select_level(pair.result.caveats, Level.BLOCKER)):
+    if has_only(pair.result, Level.BLOCKER, "eviction"):
         if all(blocker.key[0] == "Node" for blocker in blockers):
             nodes = list_objects((blocker.key for blocker in blockers), 2)
             return f"the drain of {nodes} {'did' if tense is Tense.PAST else 'would'} not start"
