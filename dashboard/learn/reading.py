@@ -62,7 +62,9 @@ def read_case(name: str, text: str, slug: str = "", *, strict: bool = True) -> L
     if errors or head is None:
         raise CaseError(errors)
     lesson = Lesson(slug, 0, head, [item.value for item in items[1:]], compute_digest(text))
-    if found := [InputProblem(name, items[0].line(path), message) for path, message in _validate_lesson(lesson)]:
+    if found := [
+        InputProblem(name, items[0].line(path), message, path=path) for path, message in _validate_lesson(lesson)
+    ]:
         raise CaseError(found)
     return lesson
 
@@ -70,7 +72,9 @@ def read_case(name: str, text: str, slug: str = "", *, strict: bool = True) -> L
 def read_and_verify_case(name: str, text: str, *, strict: bool = True) -> Lesson:
     """Parse a lesson file and check by simulation that its answers are correct. Raise `CaseError` if either fails."""
     lesson = read_case(name, text, strict=strict)
-    errors = [InputProblem(name, _find_line(name, text, path), message) for path, message in _check_answers(lesson)]
+    errors = [
+        InputProblem(name, _find_line(name, text, path), message, path=path) for path, message in _check_answers(lesson)
+    ]
     if errors:
         raise CaseError(errors)
     return lesson
@@ -90,13 +94,17 @@ def _parse_head(item: Item, errors: list[InputProblem]) -> Head | None:
     except msgspec.ValidationError as error:
         message, _, path = str(error).partition(" - at `$")
         field = path.rstrip("`").removeprefix(".")
-        errors.append(InputProblem(item.file, item.line(field), f"{field}: {message}" if field else message))
+        errors.append(
+            InputProblem(item.file, item.line(field), f"{field}: {message}" if field else message, path=field)
+        )
         return None
     for field, limit in AS_TEXT.items():
         length = len(getattr(head, field).strip())
         if not 0 < length <= limit:
             errors.append(
-                InputProblem(item.file, item.line(field), f"{field}: has {length} characters, expected 1 to {limit}")
+                InputProblem(
+                    item.file, item.line(field), f"{field}: has {length} characters, expected 1 to {limit}", path=field
+                )
             )
     return head
 
@@ -114,7 +122,9 @@ def _find_object_errors(item: Item) -> Iterator[InputProblem]:
         return
     known = kind_of(str(value.get("apiVersion") or ""), kind)
     for one in validate_manifest(known, value):
-        yield InputProblem(item.file, item.line(one.path), format_validation_error(one), _format_object_name(value))
+        yield InputProblem(
+            item.file, item.line(one.path), format_validation_error(one), _format_object_name(value), one.path
+        )
 
 
 def _find_field_errors(items: list[Item]) -> Iterator[InputProblem]:
@@ -131,6 +141,7 @@ def _find_field_errors(items: list[Item]) -> Iterator[InputProblem]:
                     item.line(place),
                     f"{path}: {one}" if path else format_validation_error(one),
                     _format_object_name(manifest),
+                    place,
                 )
 
 
@@ -231,12 +242,15 @@ class ErrorExcerpt:
     line: int = 0
     object: str = ""
     excerpt: list[tuple[int, str]] = field(default_factory=list)
+    path: str = ""
 
 
 def build_error_excerpts(text: str, faults: list[InputProblem]) -> list[ErrorExcerpt]:
     lines = text.split("\n")
     return [
-        ErrorExcerpt(one.message, one.file, one.line, one.object, _excerpt_lines(lines, one.line) if one.line else [])
+        ErrorExcerpt(
+            one.message, one.file, one.line, one.object, _excerpt_lines(lines, one.line) if one.line else [], one.path
+        )
         for one in faults
     ]
 

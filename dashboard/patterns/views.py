@@ -71,6 +71,7 @@ REPORT = {
             "file": "cluster.yaml",
             "line": 18422,
             "object": "Pod shop/cache-4",
+            "path": "spec.containers[0].resources.requests[memory]",
             "message": 'spec.containers[0].resources.requests[memory]: Invalid value: "512mi": not a quantity',
             "excerpt": [(18420, "    resources:"), (18421, "      requests:"), (18422, "        memory: 512mi")],
         }

@@ -1,6 +1,5 @@
 """Form fields for plugin arguments. Only changed arguments are written, so the rest of the configuration is kept."""
 
-import re
 from collections.abc import Iterable, Mapping
 from copy import deepcopy
 from dataclasses import dataclass
@@ -8,7 +7,8 @@ from typing import Any
 
 from dashboard.common.plugins import get_arguments
 from dashboard.profiles.fields import Field, list_configurable_plugins, list_fields
-from scheduler.engine.config.args_errors import list_args_errors
+from scheduler.admin.form_errors import is_below
+from scheduler.engine.config.args_errors import find_args_errors
 from scheduler.engine.config.dialects import has_argument
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.profile import Profile
@@ -56,7 +56,10 @@ class Argument:
             self.error = str(error)
 
     def refuse(self, faults: Iterable[object]) -> None:
-        messages = (str(error).removeprefix(f"{self.field.path}: ") for error in faults)
+        messages = (
+            error.message if isinstance(error, Invalid) and error.path == self.field.path else str(error)
+            for error in faults
+        )
         self.error = self.error or "; ".join(messages)
 
     def write(self, into: dict[str, Any]) -> None:
@@ -84,14 +87,13 @@ class Group:
         changed = [one for one in self.arguments if one.changed and not one.error]
         for one in changed:
             one.write(self.args)
-        errors = list_args_errors(self.plugin, self.args) if changed else []
+        errors = find_args_errors(self.plugin, self.args) if changed else []
         for one in self.arguments:
             one.refuse(error for error in errors if (self._named(error) or changed[0]) is one)
 
-    def _named(self, error: str) -> Argument | None:
-        path = error.removeprefix('strict decoding error: unknown field "')
+    def _named(self, error: Invalid) -> Argument | None:
         for one in self.arguments:
-            if any(name and re.match(rf"{re.escape(name)}\b", path) for name in (one.field.path, one.field.alias)):
+            if any(name and is_below(error.location, name) for name in (one.field.path, one.field.alias)):
                 return one
         return None
 

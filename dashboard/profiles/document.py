@@ -1,7 +1,6 @@
 """The profile editor's YAML field, which shows and parses the whole KubeSchedulerConfiguration."""
 
 import json
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -21,7 +20,6 @@ from scheduler.manifests.locate import field_line
 MAX_ERRORS = 10  # errors shown
 _NAME = "The text"
 ROWS = (10, 30)
-_PATH = re.compile(r'(?:decoding \.|strict decoding error: unknown field ")?([\w.\[\]]+)[:"]')
 
 
 @dataclass(slots=True)
@@ -50,18 +48,17 @@ class Document:
             )
             check_priorities_apply(configuration, behavior)
         except config.InvalidConfiguration as error:
-            self.errors = [self._located(one) for one in error.errors[:MAX_ERRORS]]
+            self.errors = [self._located(one) for one in error.faults[:MAX_ERRORS]]
         except Invalid as error:
             self.errors = [f"{error}. Change the Kubernetes version above first."]
         else:
             return normalize_configuration(configuration)
         return {}
 
-    def _located(self, fault: str) -> str:
-        if fault.startswith(f"{_NAME}:"):
-            return re.sub(rf"^{_NAME}:(\d+)", r"Line \1", fault)
-        found = _PATH.match(fault)
-        return f"Line {field_line(self.text, found[1]) + 1}: {fault}" if found else fault
+    def _located(self, fault: Invalid) -> str:
+        if fault.problems:
+            return fault.problems[0].pasted_text if fault.problems[0].line else str(fault)
+        return f"Line {field_line(self.text, fault.location) + 1}: {fault}" if fault.location else str(fault)
 
 
 def normalize_configuration(configuration: Mapping[str, Any]) -> dict[str, Any]:

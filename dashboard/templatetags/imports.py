@@ -1,14 +1,18 @@
 """Template filters for the import page: numbers and error excerpts."""
 
-import re
 from typing import Any
 
 from django import template
 from django.utils.html import format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
+from dashboard.compat.import_errors import marked
+from scheduler.manifests.excerpts import split_at_key
+from scheduler.manifests.locate import steps
+
 register = template.Library()
-_LAST_KEY = re.compile(r"(?:[\w.\[\]/-]*[.\[])?([\w/.-]+?)\]?:\s")
+register.filter(marked)  # for users' templates
+_FIELDS = ("excerpt", "message", "path")
 
 
 @register.filter
@@ -18,28 +22,21 @@ def thousands(number: int) -> str:
 
 
 @register.filter
-def marked(line: str, message: str) -> tuple[str, str, str]:
-    """Split a source line into (before, highlighted, after) for an error message.
-
-    The highlight is the field that the message starts with, or else the whole line without its indentation.
-    """
-    indent = len(line) - len(line.lstrip())
-    key = _LAST_KEY.match(message)
-    if key:
-        found = list(re.finditer(rf"""(["']?){re.escape(key[1])}\1\s*:[^,{{}}\[\]]*""", line))
-        if len(found) == 1 and found[0].start() > indent:
-            start, end = found[0].span()
-            return line[:start], line[start:end], line[end:]
-    return line[:indent], line[indent:], ""
+def highlight(fault: Any) -> tuple[str, str, str]:
+    """Split the last line of an import error's excerpt into (before, highlighted, after)."""
+    fields = (
+        fault if isinstance(fault, dict) else {name: getattr(fault, name) for name in _FIELDS if hasattr(fault, name)}
+    )
+    line = fields["excerpt"][-1][1]
+    if "path" not in fields:  # an earlier release stored it
+        return marked(line, fields["message"])
+    return split_at_key(line, next(reversed(steps(fields["path"])), ""))
 
 
 @register.filter
 def column(fault: Any) -> int:
     """Return the 1-based column of an import error within the last line of its excerpt."""
-    message, excerpt = (
-        fault[name] if isinstance(fault, dict) else getattr(fault, name) for name in ("message", "excerpt")
-    )
-    return len(marked(excerpt[-1][1], message)[0]) + 1
+    return len(highlight(fault)[0]) + 1
 
 
 @register.filter

@@ -58,7 +58,7 @@ def _read_scenario(request: HttpRequest) -> str:
     try:
         return decode_text("scenario", upload.read())
     except FileError as error:
-        raise Invalid(str(error), "scenario") from None
+        raise Invalid.from_problems([error.fault], "scenario") from None
 
 
 def fill_profile_form(request: HttpRequest, state: Simulation, edited: Question | None) -> dict[str, Any]:

@@ -1,5 +1,6 @@
 """Reads the manifests of the What-if form, and shows their errors as Import does."""
 
+from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any, NamedTuple
 
@@ -45,7 +46,7 @@ def read_upload(upload: "UploadedFile[bytes]") -> str:
         raise Invalid("not UTF-8 text, expected YAML or JSON", "manifest") from None
 
 
-def report_problems(release: ReleaseInput, problems: list[InputProblem]) -> dict[str, Any]:
+def report_problems(release: ReleaseInput, problems: Sequence[InputProblem]) -> dict[str, Any]:
     """Return the `report` of imports/problems.html."""
     lines = excerpts(release.files, problems)
     faults = [asdict(problem) | {"excerpt": lines.get(problem, [])} for problem in problems[:MAX_EXCERPTS]]

@@ -1,6 +1,5 @@
 """Views that start a what-if analysis, and follow and manage its job."""
 
-import re
 from typing import Any
 
 import msgspec
@@ -49,7 +48,7 @@ _FIELD_LABELS = {
     "max_steps": "Step limit",
     "seeds": "Runs",
 }
-_PASTED_LINE = re.compile(r"^(?:manifest|configuration|scenario):(?:(\d+)(?::\d+)?:)? ", re.MULTILINE)
+_PASTED = ("manifest", "configuration", "scenario")  # the names of texts that have no file
 
 
 @past_view
@@ -159,11 +158,8 @@ def _describe(error: Exception) -> str:
     if not isinstance(error, Invalid) or not error.path:
         return str(error)
     label = _FIELD_LABELS.get(error.path, error.path.replace("_", " ").capitalize())
-    return f"{label}: {_PASTED_LINE.sub(_name_line, error.message)}"
-
-
-def _name_line(match: re.Match[str]) -> str:
-    return f"Line {match[1]}: " if match[1] else ""
+    lines = "\n".join(problem.pasted_text if problem.file in _PASTED else problem.text for problem in error.problems)
+    return f"{label}: {lines or error.message}"
 
 
 def read_seq(cluster: Cluster, text: str) -> int:

@@ -84,6 +84,4 @@ def _import_text(text: str, kube_version: str, keeps_lone_custom_resources: bool
 
 
 def _format_problem(problem: InputProblem) -> str:
-    line = f"Line {problem.line}" if problem.line else ""
-    place = ": ".join(filter(None, (line, problem.object))) or "YAML"
-    return f"{place}: {problem.message}"
+    return problem.pasted_text if problem.line or problem.object else f"YAML: {problem.message}"

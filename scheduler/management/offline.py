@@ -1,6 +1,5 @@
 """The input of the commands that need no server: files, a live cluster or a stored one, and a configuration."""
 
-import re
 from argparse import ArgumentParser, BooleanOptionalAction
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -60,9 +59,7 @@ from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import NO_NODES, drop_unfounded_notices, notices
 
-_FIELD = r"([A-Za-z][\w.\[\]-]*)"
 _MAX_CONFIGURATION_ERRORS = 20
-_PATH = re.compile(rf"{_FIELD}: |decoding \.{_FIELD}: |strict decoding error: unknown field \"{_FIELD}\"")
 
 
 class Unreadable(Exception):  # noqa: N818 - read as a sentence
@@ -446,7 +443,7 @@ def read_configuration_file(
         document, warnings = read_configuration_text(str(path), text, adds_default=adds_default)
         profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
     except InvalidConfiguration as error:
-        raise Unreadable(_format_configuration_errors(str(path), text, error.errors)) from None
+        raise Unreadable(_format_configuration_errors(str(path), text, error.faults)) from None
     if problems := [problem for profile in profiles if (problem := get_enabled_plugins(profile).fault)]:
         raise Unreadable(f"error: {path}: {problem}" for problem in problems)
     if behavior:
@@ -458,20 +455,12 @@ def read_configuration_file(
     return document, profiles, [*warnings, *list_extender_notices(profiles)]
 
 
-def _format_configuration_errors(name: str, text: str, messages: Sequence[str]) -> Iterator[str]:
-    """Format the first errors as `error: FILE:LINE: …`, finding each line from the field path in the message."""
-    shown = messages[:_MAX_CONFIGURATION_ERRORS]
-    lines = find_field_lines(text, map(_parse_field_path, shown))
-    for message in shown:
-        if message.startswith(name):
-            yield f"error: {message}"
-        else:
-            path = _parse_field_path(message)
-            yield str(InputProblem(name, 1 + lines[path] if path else 0, message))
-    if omitted := len(messages) - len(shown):
+def _format_configuration_errors(name: str, text: str, errors: Sequence[Invalid]) -> Iterator[str]:
+    """Format the first errors as `error: FILE:LINE: …`, finding each line from the error's field."""
+    shown = errors[:_MAX_CONFIGURATION_ERRORS]
+    lines = find_field_lines(text, (error.location for error in shown))
+    for error in shown:
+        line = 1 + lines[error.location] if error.location else 0
+        yield from map(str, error.problems or [InputProblem(name, line, str(error))])
+    if omitted := len(errors) - len(shown):
         yield f"error: and {omitted:,} more"
-
-
-def _parse_field_path(message: str) -> str:
-    match = _PATH.match(message)
-    return match[match.lastindex or 0] if match else ""

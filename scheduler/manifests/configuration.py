@@ -58,14 +58,17 @@ def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> An
     try:
         items = list(read_yaml(name, text, limits))
     except FileError as error:
-        raise InvalidConfiguration("load", [Invalid(error.fault.text)]) from None
+        raise refuse_text(error.fault) from None
     if len(items) != 1:
         found = f"found {count(len(items), 'document')}" if items else "it is empty"
-        raise InvalidConfiguration("load", [Invalid(f"{name}: {found}, expected one KubeSchedulerConfiguration")])
+        raise refuse_text(InputProblem(name, 0, f"{found}, expected one KubeSchedulerConfiguration"))
     if items[0].faults:
-        problems = [Invalid(InputProblem(name, *problem).text) for problem in items[0].faults]
-        raise InvalidConfiguration("load", problems)
+        raise refuse_text(*(InputProblem(name, *problem) for problem in items[0].faults))
     return items[0].value
+
+
+def refuse_text(*problems: InputProblem) -> InvalidConfiguration:
+    return InvalidConfiguration("load", [Invalid.from_problems([problem]) for problem in problems])
 
 
 def find_configurations(value: Any) -> list[Any]:

@@ -6,14 +6,13 @@ It finds the configuration as an import does, so that every form means the same 
 from typing import Any
 
 from scheduler.engine import config
-from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document, convert_classic
 from scheduler.engine.config.scheduler_names import add_default_profile
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import InputProblem
 from scheduler.engine.notices import Notice
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.versions import NEWEST_BEHAVIOR
-from scheduler.manifests.configuration import configuration_document, find_only_place
+from scheduler.manifests.configuration import configuration_document, find_only_place, refuse_text
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.sources import Source
 
@@ -45,18 +44,14 @@ def _find_document(name: str, text: str) -> tuple[Any, list[Notice]]:
     reader = Reader()
     reader.read([Source(name, content=text.encode(errors="replace"))])
     documents, notices = reader.configurations, reader.warnings.notices()
-    if errors := reader.configuration_errors:
-        raise _build_error(*errors)
+    if errors := reader.configuration_problems:
+        raise refuse_text(*errors)
     if reader.report.faults and (documents or (text.strip() and not reader.items)):
-        raise _build_error(*(problem.text for problem in reader.report.faults))
+        raise refuse_text(*reader.report.faults)
     if not documents and "ConfigMap" in reader.report.kinds:
-        raise _build_error(f"{name}: the ConfigMap contains no valid KubeSchedulerConfiguration")
+        raise refuse_text(InputProblem(name, 0, "the ConfigMap contains no valid KubeSchedulerConfiguration"))
     if not documents:
         return configuration_document(name, text), []  # validation will say what it lacks
     if (place := find_only_place(documents)) is None:
-        raise _build_error(f"{name}: found {len(documents)} scheduler configurations, expected one")
+        raise refuse_text(InputProblem(name, 0, f"found {len(documents)} scheduler configurations, expected one"))
     return documents[place], notices
-
-
-def _build_error(*messages: str) -> InvalidConfiguration:
-    return InvalidConfiguration("load", [Invalid(message) for message in messages])

@@ -1,5 +1,6 @@
 """Extracts the source lines that lead up to an input error, so that the user need not open the file."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable
 from itertools import islice
@@ -43,3 +44,13 @@ def _around(lines: list[bytes], line: int) -> Excerpt:
     first = max(1, line - LINES_BEFORE)
     texts = [one.decode(errors="replace").rstrip("\r")[:WIDTH] for one in lines[first - 1 : line]]
     return list(enumerate(texts, first))
+
+
+def split_at_key(line: str, key: str) -> tuple[str, str, str]:
+    """Split a line into (before, field, after). If `key` is not in it once, the field is all but the indent."""
+    indent = len(line) - len(line.lstrip())
+    found = list(re.finditer(rf"""(["']?){re.escape(key)}\1\s*:[^,{{}}\[\]]*""", line)) if key else []
+    if len(found) == 1 and found[0].start() > indent:
+        start, end = found[0].span()
+        return line[:start], line[start:end], line[end:]
+    return line[:indent], line[indent:], ""

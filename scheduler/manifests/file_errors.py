@@ -1,33 +1,8 @@
 """Errors in input files, located by file and line, and a bounded, sorted collection of them."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
-
-@dataclass(frozen=True, order=True)
-class InputProblem:
-    """An error at a position in an input file.
-
-    `line` counts from 1, and 0 means the whole file. `object` names the affected object if known, as in `Pod
-    shop/web-1`.
-    """
-
-    file: str
-    line: int
-    message: str
-    object: str = ""
-
-    @property
-    def place(self) -> str:
-        return f"{self.file}:{self.line}" if self.line else self.file
-
-    @property
-    def text(self) -> str:
-        """The location, object and message as one line, without the `error:` prefix."""
-        return f"{self.place}: {self.object + ': ' if self.object else ''}{self.message}"
-
-    def __str__(self) -> str:
-        return f"error: {self.text}"
+from scheduler.engine.errors import InputProblem as InputProblem
 
 
 class FileError(Exception):

@@ -163,6 +163,7 @@ class Reader:
         self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
         self.configuration_errors: list[str] = []  # mere warnings, unless the configuration was asked for
+        self.configuration_problems: list[InputProblem] = []  # the same, with their lines
         self._described: list[DescribedItem] = []
         self._generated: Counter[str] = Counter()
         self._reduced_kinds: set[str] = set()
@@ -249,7 +250,8 @@ class Reader:
         if drops_policies and not (self.trusts_servers and was_stored(manifest)):
             for error in tolerated.drop_restart_policies(manifest):
                 found.append((POLICY_DROPPED, error.path))
-                self.restart_policy_errors.add(InputProblem(entry.file, entry.line(error.path), str(error), about(key)))
+                problem = InputProblem(entry.file, entry.line(error.path), str(error), about(key), error.path)
+                self.restart_policy_errors.add(problem)
         for message, path in found:
             self.warnings.add(message, f"{about(key)}: {path}", CORRECTED)
         return self._put_aside(entry.kind, manifest, Item(manifest, entry.file, entry.line)) if found else entry
@@ -555,17 +557,21 @@ class Reader:
                 example = f"{item.file}:{problem.line}: {problem.message}"
                 self.warnings.add(DUPLICATE_KEY, example, "duplicate-key")
                 if _kind(item) != "ConfigMap":  # unlike kubectl, kube-scheduler refuses duplicate keys
-                    self.configuration_errors.append(InputProblem(item.file, *problem).text)
+                    self._add_configuration_problem(InputProblem(item.file, *problem))
         item.faults = [problem for problem in item.faults if not isinstance(problem, DuplicateKey)]
+
+    def _add_configuration_problem(self, problem: InputProblem) -> None:
+        self.configuration_problems.append(problem)
+        self.configuration_errors.append(problem.text)
 
     def _collect_configurations(self, item: Item) -> bool:
         try:
             found = find_configurations(item.value)
         except FileError as error:
-            place = f"{item.file}:{item.line('')}: {error.fault.file}: {error.fault.message}"
+            problem = InputProblem(item.file, item.line(""), error.fault.message, error.fault.file)
             message = "A scheduler configuration cannot be parsed and is not used."
-            self.warnings.add(message, place, "configuration-unused", is_omission=True)
-            self.configuration_errors.append(place)
+            self.warnings.add(message, problem.text, "configuration-unused", is_omission=True)
+            self._add_configuration_problem(problem)
             return False
         for document in found:
             place = f"{item.file}:{item.line('')}"
@@ -786,7 +792,7 @@ class Reader:
 
     def _add_error(self, item: Item | Entry, message: str, path: str, object_: str) -> None:
         problems = self.report.faults
-        problems.add(InputProblem(item.file, item.line(path) if problems.has_room else 0, message, object_))
+        problems.add(InputProblem(item.file, item.line(path) if problems.has_room else 0, message, object_, path))
 
     def _wrong(self, kind: str, found: bool = False) -> None:
         count = self.report.of(kind)

@@ -87,6 +87,7 @@ def read_release(
         compressed_bytes=reader.collector.measure_compressed(),
         warnings=[str(notice) for notice in reader.warnings.notices() if notice.code == CORRECTED],
         restart_policy_errors=[error.text for error in reader.restart_policy_errors],
+        restart_policy_problems=list(reader.restart_policy_errors),
         hides_secrets=reader.hides_secrets,
         resources=[reduce_custom_resource(other) for other in reader.others if is_reduced(other)],
     )

@@ -195,7 +195,7 @@ def _read_scenario(text: str, read_state: _StateReader) -> Scenario:
         with read_state() as state:
             return plan_scenario(file, state, MAX_EXPANDED_BYTES)
     except ScenarioError as error:
-        raise Invalid(str(error), "scenario") from None
+        raise Invalid.from_problems(error.faults, "scenario") from None
 
 
 def _read_profiles(texts: list[str], is_over_time: bool) -> dict[str, Any]:
@@ -217,7 +217,9 @@ def _read_configuration(text: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     try:
         document, warnings = read_configuration_text("configuration", text, adds_default=False)
     except Invalid as error:
-        raise Invalid(str(error), "to") from None
+        refusal = Invalid(str(error), "to")
+        refusal.problems = error.problems
+        raise refusal from None
     if not document:
         raise Invalid("expected a KubeSchedulerConfiguration", "to")
     remove_extender_credentials(document)

@@ -115,9 +115,11 @@ class Analysis:
             raise Invalid("the cluster has no nodes")
         if question.group_by and not any(question.group_by in node.labels for node in nodes):
             raise Invalid(f'no node has the label "{question.group_by[:200]}"', "group_by")
-        errors = question.release.restart_policy_errors if question.release else ()
-        if errors and not drops_restart_policies(state.settings.kube_version or ""):
-            raise Invalid("\n".join(errors), "manifest")
+        release = question.release
+        if release and release.restart_policy_errors and not drops_restart_policies(state.settings.kube_version or ""):
+            error = Invalid("\n".join(release.restart_policy_errors), "manifest")
+            error.problems = release.restart_policy_problems
+            raise error
         self._solver.check(state, question)
         return [Task(target) for target in self._solver.plan(state, question)]
 

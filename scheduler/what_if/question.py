@@ -7,7 +7,7 @@ import msgspec
 
 from scheduler.compat.stored_questions import parse_unknown_fields
 from scheduler.engine.config.presets import PRESET_NAMES
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import InputProblem, Invalid
 from scheduler.engine.labels.parser import parse
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.digests import Digests
@@ -118,7 +118,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     without CRDs. `warnings`: about mistakes that an API server corrects. `restart_policy_errors`: what most versions
     say about the restart policies that were dropped from containers. `hides_secrets`: Helm left Secrets out.
     `resources`: the custom resources among `others`, as a cluster stores them. `field_faults`: `unknown_fields` as
-    pairs of a title and a message.
+    pairs of a title and a message. `restart_policy_problems`: `restart_policy_errors` with their lines.
     """
 
     objects: list[dict[str, Any]] = []
@@ -139,6 +139,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     hides_secrets: bool = False
     resources: list[dict[str, Any]] = []
     field_faults: list[tuple[str, str]] = []
+    restart_policy_problems: list[InputProblem] = []
 
     def list_unknown_fields(self, title: str) -> list[str]:
         """Return a message for each unknown field of an object. Earlier releases stored only `unknown_fields`."""

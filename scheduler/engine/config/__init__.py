@@ -27,13 +27,15 @@ class InvalidConfiguration(Invalid):
     """Raised for an invalid KubeSchedulerConfiguration.
 
     `stage` is load, validate, build, or panic if kube-scheduler itself would crash. `errors` has that stage's messages;
-    only validate reports more than one.
+    only validate reports more than one. `faults` has the `Invalid` of each.
     """
 
     def __init__(self, stage: str, errors: list[Invalid]) -> None:
         super().__init__(aggregate(errors))
         self.stage = stage
-        self.errors = list(dict.fromkeys(map(str, errors)))
+        distinct = {str(error): error for error in errors}
+        self.errors, self.faults = list(distinct), list(distinct.values())
+        self.problems = [problem for error in self.faults for problem in error.problems]
 
 
 class Configuration(msgspec.Struct, frozen=True):

@@ -14,13 +14,22 @@ from scheduler.engine.objects.base import Manifest
 
 def list_args_errors(name: str, args: Manifest) -> list[str]:
     """Return the error messages for a plugin's arguments as if it were enabled. Paths are relative to the arguments."""
+    return list(map(str, find_args_errors(name, args)))
+
+
+def find_args_errors(name: str, args: Manifest) -> list[Invalid]:
+    """Return the errors behind `list_args_errors`."""
     args = copy_without_nulls(args)
     try:
         check_fields(name, args)
     except Invalid as error:
-        return [str(error).removeprefix(f"{name}Args.")]
+        return [_make_relative(error, f"{name}Args.")]
     complete = apply_args_defaults(name, args) or {}
     if name == "NodeResourcesFit":
-        return [str(error) for error in (*validate_fit_args("", complete), *validate_ratio_present(complete))]
+        return [*validate_fit_args("", complete), *validate_ratio_present(complete)]
     rule = VALIDATED_EARLY.get(name)
-    return [str(error).removeprefix("args.") for error in rule("args", complete)] if rule else []
+    return [_make_relative(error, "args.") for error in rule("args", complete)] if rule else []
+
+
+def _make_relative(error: Invalid, prefix: str) -> Invalid:
+    return Invalid(error.message, error.path.removeprefix(prefix), location=error.location.removeprefix(prefix))

@@ -68,10 +68,14 @@ def check_shape(value: Any, shape: type[msgspec.Struct]) -> None:
 def _parse_decode_error(text: str) -> Invalid:
     if unknown := _UNKNOWN.fullmatch(text):
         path = f"{unknown['path']}." if unknown["path"] else ""
-        return Invalid(f'strict decoding error: unknown field "{path}{unknown["field"]}"')
+        return _refuse_unknown(path + unknown["field"])
     found = _WRONG.fullmatch(text)
     assert found is not None
     return Invalid(found["what"], found["path"] or "")
+
+
+def _refuse_unknown(path: str) -> Invalid:
+    return Invalid(f'strict decoding error: unknown field "{path}"', location=path)
 
 
 def _check_durations(path: str, owner: Manifest, fields: tuple[str, ...]) -> None:
@@ -90,7 +94,8 @@ def check_args(path: str, entry: Manifest) -> None:
     try:
         check_fields(name, args)
     except Invalid as error:
-        raise Invalid(f"decoding {path}: decoding args for plugin {name}: {error}") from None
+        message = f"decoding {path}: decoding args for plugin {name}: {error}"
+        raise Invalid(message, location=path.removeprefix(".")) from None
 
 
 def check_fields(name: str, args: Manifest) -> None:
@@ -118,5 +123,5 @@ def _check_own_args(args: Manifest, shape: type[msgspec.Struct]) -> None:
     """Check a custom plugin's arguments against its `Args` class, rejecting unknown fields as kube-scheduler does."""
     known = {field.encode_name for field in msgspec.structs.fields(shape)}
     if unknown := [name for name in args if name not in known]:
-        raise Invalid(f'strict decoding error: unknown field "{unknown[0]}"')
+        raise _refuse_unknown(unknown[0])
     check_shape(args, shape)

@@ -11,6 +11,7 @@ from django.test import Client
 from django.utils.html import escape, strip_tags
 
 from dashboard.imports.forms import free_name
+from dashboard.templatetags.imports import highlight
 from dashboard.templatetags.podium import describe_snapshot
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.models import Cluster, Job, Node, Pod
@@ -190,6 +191,12 @@ def test_faults_are_shown_with_their_lines_and_nothing_is_stored(browser):
     assert '</b>" imported' not in text
     assert "Import the 1 valid object<" in text
     assert not Cluster.objects.exists()
+
+
+@pytest.mark.parametrize("fields", [{"path": "spec.requests[memory]"}, {"message": "spec.requests[memory]: too low"}])
+def test_the_field_of_a_new_or_stored_error_is_highlighted(fields):
+    fault = {"excerpt": [(3, "  requests: {cpu: 1, memory: 1m}")], **fields}
+    assert highlight(fault) == ("  requests: {cpu: 1, ", "memory: 1m", "}")
 
 
 def test_the_valid_rest_is_imported_by_choice(browser, home):

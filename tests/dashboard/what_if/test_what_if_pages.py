@@ -69,6 +69,7 @@ def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
         ({"kind": "apply", "manifest": "kind: [unclosed"}, "manifest:2"),
         ({"kind": "apply"}, "manifest is required"),
         ({"kind": "profile", "to": "kind: Other"}, "Configuration: "),
+        ({"kind": "profile", "to": "kind: Other\nprofiles: a: b"}, "Configuration: Line 2: malformed YAML"),
     ],
 )
 def test_a_bad_question_is_refused_and_keeps_the_form(cluster, operator, fields, message):
