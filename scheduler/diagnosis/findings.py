@@ -173,7 +173,9 @@ class Finding:
     @property
     def id(self) -> str:
         """A short hash that stays the same while the cause does."""
-        return sha256(ascii((self.cause.code, self.cause.subject, self.title)).encode()).hexdigest()[:12]
+        cause = self.cause
+        title = self.title.replace(cause.title, cause.former_title) if cause.former_title else self.title
+        return sha256(ascii((cause.code, cause.subject, title)).encode()).hexdigest()[:12]
 
     @property
     def age(self) -> str:
