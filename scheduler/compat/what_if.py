@@ -13,6 +13,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_conditions import ZoneHealth
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.versions import DEFAULT_BEHAVIOR
+from scheduler.what_if.admission.nodes import find_outage_refusals
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment, find_shortfall
 from scheduler.what_if.autoscalers import NoNode
@@ -22,6 +23,7 @@ from scheduler.what_if.node_loss import find_stranding
 from scheduler.what_if.question import USAGES, Question, Release
 from scheduler.what_if.releases.installation import Installation
 from scheduler.what_if.result import Result, SuggestedFix, WorkloadResult
+from scheduler.what_if.run import Run
 
 QUESTIONS = {kind: usage.help for kind, usage in USAGES.items()}
 DETECTION_SECONDS = DEFAULT_BEHAVIOR.node_monitor_grace_seconds
@@ -84,3 +86,8 @@ def explain_shortfall(
 def explain_stranded_pod(state: SimulationState, zones: ZoneHealth, pod: Pod) -> str:
     failure = find_stranding(state, zones, pod)
     return failure if isinstance(failure, str) else failure.cause
+
+
+def review_outage(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, str], bool]:
+    refused, has_doubts = find_outage_refusals(run, pods)
+    return {key: failure.cause for key, failure in refused.items()}, has_doubts

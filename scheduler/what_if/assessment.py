@@ -40,6 +40,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.attachments import describe_attachment, describe_conflict
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import (
     describe_assumed_exit,
@@ -289,8 +290,8 @@ class Assessment:
         """Find new pods that have a node but would not start. With spec.nodeName, only the kubelet checks them."""
         run, causes, down = self.run, dict[str, Failure | str](), list_lost_nodes(self.run.after)
         for pod in run.list_placed():
-            if cause := run.explain_attaching(pod):
-                causes[pod.key] = Failure(cause, "Its ReadWriteOnce claim is still attached to another node")
+            if attachment := run.find_attachment(pod):
+                causes[pod.key] = Failure(describe_conflict(*attachment), describe_attachment(*attachment))
             elif cause := explain_failed_pull(run.after.pod(pod.key) or pod):
                 causes[pod.key] = Failure(cause, f"An image of {pod.key} does not start")
             elif pod.node_name in down:

@@ -1,7 +1,7 @@
 """Makes nodes unreachable in a what-if run, and reads from its events what the node controllers do about them."""
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 import msgspec
 
@@ -38,19 +38,25 @@ from scheduler.what_if.run import Run
 
 OUT_OF_SERVICE_SECONDS = 300
 MAX_SEPARATE_NODES = 20
+_OBSTACLE = "podium.dev/deletion-obstacle"  # the clause of `DELETION_REFUSED` that a heading has
 _READY = {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}
 _UNKNOWN = {"status": {"conditions": [{"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}]}}
 _UNREACHABLE_TAINT = Taint(UNREACHABLE, effect=NO_EXECUTE)
 _OUT_OF_SERVICE_TAINT = Taint(OUT_OF_SERVICE, value="nodeshutdown", effect=NO_EXECUTE)
 
 
-def prepare_loss(run: Run, refused: dict[str, str]) -> None:
+def prepare_loss(run: Run, refused: Mapping[str, Failure | str]) -> None:
     """Let the node controllers notice a loss, and mark the pods that admission keeps from eviction."""
     state = run.after
     if not state.settings.has_node_lifecycle:
         run.configure(state.settings.default_grace_periods(False))
     for key, reason in refused.items():
-        run.change("patch", get_key("Pod", state.pods[key]), {"metadata": {"annotations": {DELETION_REFUSED: reason}}})
+        notes = (
+            {DELETION_REFUSED: reason}
+            if isinstance(reason, str)
+            else {DELETION_REFUSED: reason.cause, _OBSTACLE: reason.clause}
+        )
+        run.change("patch", get_key("Pod", state.pods[key]), {"metadata": {"annotations": notes}})
 
 
 def make_unreachable(run: Run, name: str) -> None:
@@ -66,7 +72,9 @@ class NodeLoss:
     After `play`, `evictions` has the seconds from the moment when the loss was noticed to each pod's eviction.
     """
 
-    def __init__(self, baseline: Baseline, run: Run, pods: dict[str, list[Pod]], refused: dict[str, str]) -> None:
+    def __init__(
+        self, baseline: Baseline, run: Run, pods: dict[str, list[Pod]], refused: Mapping[str, Failure | str]
+    ) -> None:
         self._baseline, self._run, self._refused = baseline, run, refused
         self._names: list[str] = run.order(pods, pods.__getitem__)
         self._pods = {pod.key: pod for on_node in pods.values() for pod in on_node}
@@ -94,7 +102,8 @@ class NodeLoss:
         if pod.key in self.evictions or pod.key not in self._pods:
             return ""
         why_not = _explain_not_evicted(self._health, get_node(self._run.before, pod.node_name), pod)
-        return why_not.cause if why_not else self._refused.get(pod.key, "")
+        reason = why_not or self._refused.get(pod.key, "")
+        return reason if isinstance(reason, str) else reason.cause
 
     def _take_shortcuts(self) -> None:
         """Plan to taint many nodes at once, which needs far fewer reconciles. Reported times keep each zone's pace."""
@@ -152,7 +161,7 @@ def find_stranding(state: SimulationState, zones: ZoneHealth, pod: Pod) -> Failu
     if failure := _explain_not_evicted(zones, get_node(state, pod.node_name), pod):
         return failure
     refusal = pod.annotations.get(DELETION_REFUSED, "")
-    return refusal and Failure(refusal, "admission keeps its pods on the lost node")
+    return refusal and Failure(refusal, pod.annotations.get(_OBSTACLE, "admission keeps its pods on the lost node"))
 
 
 def _explain_not_evicted(zones: ZoneHealth, node: Node, pod: Pod) -> Failure | None:

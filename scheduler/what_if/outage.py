@@ -25,7 +25,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE, get_zone
-from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, review_outage
+from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, find_outage_refusals
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import Baseline
@@ -84,7 +84,7 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     _stop_supply(run, question, names, is_autoscaled=baseline.is_autoscaled)
     start_us = run.after.now_us
     pods = _list_active_pods(run.after, names)
-    refused, has_doubts = review_outage(run, pods)
+    refused, has_doubts = find_outage_refusals(run, pods)
     loss = NodeLoss(baseline, run, pods, refused)
     loss.play(out_of_service=question.out_of_service)
     assessment = Assessment(baseline, run, question.group_by)
@@ -136,7 +136,7 @@ def record_outage(state: Simulation, question: Question) -> list[Step]:
     names = select_nodes(state, question)
     run = Run(state, max_steps=0, assumptions=AS_RUN)
     _stop_supply(run, question, names, is_autoscaled=bool(detect_autoscalers(state)))
-    refused, _ = review_outage(run, _list_active_pods(state, names))
+    refused, _ = find_outage_refusals(run, _list_active_pods(state, names))
     prepare_loss(run, refused)
     for name in names:
         make_unreachable(run, name)

@@ -384,9 +384,14 @@ class Run(SettlingRun):
 
     def explain_attaching(self, pod: Pod) -> str:
         """Return why the pod still waits for its volume, or ""."""
+        conflict = self.find_attachment(pod)
+        return describe_conflict(*conflict) if conflict else ""
+
+    def find_attachment(self, pod: Pod) -> tuple[str, str] | None:
+        """Return the claim for which the pod still waits, and the key of the pod whose node has it."""
         current = self.after.pod(pod.key)
         conflicts = list_volume_conflicts(self.after, current) if current and awaits_volume(current) else []
-        return describe_conflict(conflicts[0].claim, conflicts[0].other.key) if conflicts else ""
+        return (conflicts[0].claim, conflicts[0].other.key) if conflicts else None
 
     def _record(self, events: Iterable[Event]) -> None:
         events = list(events)

@@ -380,7 +380,9 @@ def test_outages_and_rollouts_need_to_delete_pods(objects, verdict):
 @pytest.mark.parametrize(("backend", "verdict"), [("n1", "fails"), ("n2", "ok")])
 def test_a_lost_node_is_not_tainted_without_its_webhook(backend, verdict):
     live = [*NODES, *webhook("nodes"), *running(deployment("gate", 1), backend), *running(deployment("web", 1), "n1")]
-    assert ask(live, "outage", nodes=("n1",)).verdict == verdict
+    result = ask(live, "outage", nodes=("n1",))
+    assert result.verdict == verdict
+    assert ("its node cannot be tainted" in result.summary) == (verdict == "fails")
 
 
 def test_a_webhook_needs_its_port():

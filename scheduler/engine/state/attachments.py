@@ -51,11 +51,13 @@ def attaches_to_one_node(state: SimulationState, namespace: str, name: str) -> b
     return not isinstance(driver, CSIDriver) or driver.spec.attach_required is not False
 
 
+def describe_attachment(claim: str, other: str) -> str:
+    return f"Its ReadWriteOnce claim {claim} is still attached to the node of {other}"
+
+
 def describe_conflict(claim: str, other: str) -> str:
-    return (
-        f"Its ReadWriteOnce claim {claim} is still attached to the node of {other}. The new pod is scheduled, but "
-        "cannot start until that pod is gone (Multi-Attach error)."
-    )
+    sequel = "The new pod is scheduled, but cannot start until that pod is gone (Multi-Attach error)."
+    return f"{describe_attachment(claim, other)}. {sequel}"
 
 
 class ClaimUsers:

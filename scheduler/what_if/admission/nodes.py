@@ -20,8 +20,10 @@ from scheduler.what_if.admission.reviews import (
 )
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.nodes import get_node
+from scheduler.what_if.result import Failure
 from scheduler.what_if.run import Run
 
+_NOT_TAINTED = "Its node cannot be tainted, so its pods are not evicted"
 UNEVALUATED = "admission policies on nodes and deletions"
 UNCHECKED_POLICIES = Caveat.not_checked("node-policies", UNEVALUATED)
 
@@ -55,7 +57,7 @@ def block_eviction(pod: Pod, refusal: str) -> Caveat:
     return Caveat.blocker("eviction-refused", get_key("Pod", pod), *cause, node=pod.node_name)
 
 
-def review_outage(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, str], bool]:
+def find_outage_refusals(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, Failure], bool]:
     """Return why each pod cannot be removed from its lost node, and whether a policy could not be evaluated.
 
     `pods` are those of each lost node. One pod stands for the others of its controller.
@@ -68,9 +70,9 @@ def review_outage(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, str],
             if owner not in reviews:
                 reviews[owner] = review_deletion(run, build_stored_manifest(run.before, get_key("Pod", pod)), pods)
             if tainting.refusal:
-                stuck[pod.key] = f"Its node cannot be tainted, so its pods are not evicted: {tainting.refusal}."
+                stuck[pod.key] = Failure.quote(_NOT_TAINTED, tainting.refusal)
             elif reviews[owner].refusal:
-                stuck[pod.key] = f"Its pods cannot be deleted from the lost node: {reviews[owner].refusal}."
+                stuck[pod.key] = Failure.quote("Its pods cannot be deleted from the lost node", reviews[owner].refusal)
     return stuck, any(review.doubt for review in reviews.values())
 
 
