@@ -25,6 +25,11 @@ def is_editable(manifest: dict[str, Any]) -> bool:
     return size <= MAX_BYTES and (size < MIB // 64 or len(to_yaml(manifest)) <= LIMITS.yaml_bytes)
 
 
+def build_line_error(message: str, line: int) -> ValidationError:
+    """Return the error of a line of YAML, or of none if that is 0. Django interpolates its percent signs."""
+    return ValidationError(message.replace("%", "%%"), params={"line": line})
+
+
 class YamlField(forms.Field):
     """Form field that parses a single YAML or JSON mapping into a dict."""
 
@@ -52,7 +57,8 @@ class YamlField(forms.Field):
         return dict(items[0].value)
 
     def _locate_error(self, line: int, message: str) -> ValidationError:
-        return ValidationError(f"Line {max(1, line - self.added_lines)}: {message}")
+        line = max(1, line - self.added_lines)
+        return build_line_error(f"Line {line}: {message}", line)
 
     def has_changed(self, initial: Any, data: Any) -> bool:
         try:

@@ -17,18 +17,13 @@ _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 MAX_PATHS = 8
 
 
-def format_error_with_line(fault: Invalid, text: str) -> str:
-    """Format a validation error with its path, and with its line in the YAML `text` if that is given."""
-    return format_errors_with_lines([fault], text)[0]
-
-
-def format_errors_with_lines(faults: list[Invalid], text: str) -> list[str]:
-    """Format each error as `format_error_with_line` does, reading the text once."""
+def locate_errors(faults: list[Invalid], text: str) -> list[tuple[str, int]]:
+    """Return the message of each error, and its line in `text` or 0."""
     lines = find_field_lines(text, (fault.path for fault in faults))
     messages = []
     for fault in faults:
-        prefix = f"Line {lines[fault.path] + 1}: " if text and fault.path else ""
-        messages.append(prefix + locate_fault(fault))
+        line = lines[fault.path] + 1 if text and fault.path else 0
+        messages.append((f"Line {line}: {locate_fault(fault)}" if line else locate_fault(fault), line))
     return messages
 
 

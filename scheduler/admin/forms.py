@@ -10,6 +10,7 @@ restored in `result` last, after the form has been redrawn.
 """
 
 import copy
+import json
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from itertools import islice
@@ -92,6 +93,7 @@ class ManifestForm(ModelForm):
         self.edited: list[str] = []
         self.theirs: list[tuple[str, str]] = []  # diff of another user's concurrent edit
         self.in_yaml: list[str] = []  # validation errors, with their YAML line numbers
+        self._fault_lines: dict[str, int] = {}  # by message; 0 for none
         self.paste = Paste([])
         self.batch = Batch([])  # all that saving writes
         self.offer = ""  # identifies pasted objects that the fields cannot show; saving must send it back
@@ -206,6 +208,7 @@ class ManifestForm(ModelForm):
                 self._offer_paste()
                 return cleaned
         except ValidationError as error:
+            self._fault_lines |= {one.messages[0]: (one.params or {}).get("line", 0) for one in error.error_list}
             raise ValidationError({"manifest": error.messages}) from None
         cleaned["manifest"] = self.paste.manifests[0]
         if not self.errors.keys() & self.parts.keys():
@@ -240,7 +243,7 @@ class ManifestForm(ModelForm):
         for name in (*self.parts, "count"):
             self.errors.pop(name, None)
         if self.paste.errors:
-            raise ValidationError(self.paste.errors)
+            raise self.paste.build_error()
         if self.chosen_cluster is None:
             self.errors["cluster"] = self.error_class(["Choose the cluster for these objects."])
             return
@@ -332,8 +335,7 @@ class ManifestForm(ModelForm):
         try:
             self.result = restore_values(self.result, self.stored)
         except Invalid as error:
-            self.in_yaml.append(form_errors.format_error_with_line(error, self.data.get("manifest", "")))
-            raise ValidationError({"manifest": self.in_yaml[-1]}) from error
+            raise ValidationError({"manifest": self._locate_errors([error], self.data.get("manifest", ""))}) from error
 
     def _written(self, cleaned: dict[str, Any]) -> dict[str, Any]:
         """Return the new manifest value of each edited field, by field name."""
@@ -401,12 +403,24 @@ class ManifestForm(ModelForm):
         if any(error.path == "metadata.name" for error in errors):  # labels that repeat the name would repeat its error
             quoted = f'"{found(self.result, _NAME)}"'
             errors = [error for error in errors if error.path == "metadata.name" or quoted not in error.message]
-        for one, located in zip(errors, form_errors.format_errors_with_lines(errors, source), strict=True):
+        for one, located in zip(errors, self._locate_errors(errors, source), strict=True):
             name = self.field_of(one.path)
-            self.in_yaml.append(located)
             text = located if name == "manifest" else self.mark_fault(name, one)
             if text not in self.errors.get(name, ()):
                 self.add_error(name, text)
+
+    def _locate_errors(self, errors: list[Invalid], text: str) -> list[str]:
+        """Return the errors' messages, and add them to those above the YAML."""
+        located = form_errors.locate_errors(errors, text)
+        messages = [message for message, _ in located]
+        self._fault_lines.update(located)
+        self.in_yaml += messages
+        return messages
+
+    @property
+    def fault_lines(self) -> str:
+        """JSON with the line of the YAML that each error's message is about."""
+        return json.dumps({message: line for message, line in self._fault_lines.items() if line})
 
     def mark_fault(self, name: str, fault: Invalid) -> str:
         """Mark the rows of a field that a validation error is about, and return the text to show beside it."""

@@ -5,7 +5,7 @@ from typing import Any
 
 from django.core.exceptions import ValidationError
 
-from scheduler.admin.fields import YamlField
+from scheduler.admin.fields import YamlField, build_line_error
 from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.file_errors import InputProblem
 from scheduler.manifests.reading import DUPLICATE_KEY, Reader
@@ -28,6 +28,10 @@ class Paste:
     warnings: list[str] = field(default_factory=list)
     errors: list[str] = field(default_factory=list)
     is_imported: bool = False  # the import's reader has normalised the objects
+    lines: dict[str, int] = field(default_factory=dict)  # of the `errors`
+
+    def build_error(self) -> ValidationError:
+        return ValidationError([build_line_error(text, self.lines.get(text, 0)) for text in self.errors])
 
 
 def read_new_objects(text: str, kube_version: str, *, takes_any_kind: bool) -> Paste:
@@ -42,25 +46,25 @@ def read_new_objects(text: str, kube_version: str, *, takes_any_kind: bool) -> P
     if MISPLACED_CONFIGURATION in paste.errors:
         raise ValidationError(MISPLACED_CONFIGURATION)
     try:
-        return Paste([_read_mapping(text)], errors=paste.errors)
+        return Paste([_read_mapping(text)], errors=paste.errors, lines=paste.lines)
     except ValidationError:
-        raise ValidationError(paste.errors) from None
+        raise paste.build_error() from None
 
 
 def read_changed_object(text: str, kube_version: str) -> Paste:
     """Read the text of a change form. A plain manifest is not normalised, which could drop stored fields."""
-    errors: list[str] = []
+    refusal = None
     try:
         manifest = _read_mapping(text)
         if "items" not in manifest or not str(manifest.get("kind")).endswith("List"):
             return Paste([manifest])
     except ValidationError as error:
-        errors = error.messages
+        refusal = error
     paste = _import_text(text, kube_version)
     if len(paste.manifests) > 1:
         raise ValidationError("Enter exactly one object. To apply several, paste them into an Add form.")
     if not paste.manifests or any(DUPLICATE_KEY in warning for warning in paste.warnings):
-        raise ValidationError(errors or paste.errors or paste.warnings)
+        raise refusal or (paste.build_error() if paste.errors else ValidationError(paste.warnings))
     return Paste(paste.manifests, paste.warnings)
 
 
@@ -75,12 +79,13 @@ def _import_text(text: str, kube_version: str, keeps_lone_custom_resources: bool
     is_readable, unchecked = not reader.report.faults, list(reader.entries.values())
     warnings = check_objects(reader, kube_version)
     errors = [_format_problem(problem) for problem in reader.report.faults]
+    lines = {text: problem.line for text, problem in zip(errors, reader.report.faults, strict=True)}
     if not is_readable:
-        return Paste([], errors=errors)
+        return Paste([], errors=errors, lines=lines)
     entries = sorted(unchecked if errors else reader.entries.values(), key=lambda entry: entry.order)
     if not entries:
         return Paste([], errors=["There is no object to add.", *warnings])
-    return Paste([entry.manifest for entry in entries], warnings, errors, is_imported=True)
+    return Paste([entry.manifest for entry in entries], warnings, errors, is_imported=True, lines=lines)
 
 
 def _format_problem(problem: InputProblem) -> str:

@@ -32,3 +32,15 @@ def test_a_double_click_saves_once_and_the_drawer_shows_a_warning(visit, writer)
     )
     find_save(page).click()
     expect(page.locator("[data-message]")).to_contain_text("Kubernetes would refuse Pod default/bare")
+
+
+def test_an_errors_line_number_selects_that_line(visit, writer):
+    elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo"))
+    page = visit().log_in().open("/admin/scheduler/pod/add/?cluster=demo")
+    for wrong in ("spec: {containers: [{name: a, image: a}], restartPolicy: 5%}", "spec: a: b"):
+        page.get_by_role("tab", name="YAML").click()
+        page.get_by_label("Manifest").fill(f"apiVersion: v1\nkind: Pod\nmetadata: {{name: bare}}\n{wrong}")
+        with page.expect_navigation():
+            find_save(page).click()
+        page.get_by_role("button", name="Line 4").first.click()
+        assert page.evaluate("getSelection().toString()") == wrong

@@ -1,20 +1,20 @@
 // What is wrong in the YAML is told by its line: the text is turned there, and a press on the number selects the line.
-const LINE = /^Line (\d+)(?=:)/;
-
 export function startLines(form) {
   const area = form.querySelector('[data-panel=yaml] textarea');
   if (!area) return;
-  const faults = [...form.querySelectorAll('.errorlist li')].filter((one) => LINE.test(one.textContent));
+  const lines = new Map(Object.entries(JSON.parse(area.closest('[data-panel]').dataset.lines || '{}')));
+  const faults = [...form.querySelectorAll('.errorlist li')].filter((one) => lines.has(one.textContent));
+  if (faults.length) turn(area, lines.get(faults[0].textContent));
   for (const fault of faults) {
     const text = fault.firstChild;
-    const [whole, number] = text.data.match(LINE);
+    const number = lines.get(fault.textContent);
+    const whole = `Line ${number}`;
     const button = document.createElement('button');
     Object.assign(button, { type: 'button', className: 'to-line', textContent: whole, title: 'Show this line' });
-    button.addEventListener('click', () => select(area, Number(number)));
+    button.addEventListener('click', () => select(area, number));
     text.data = text.data.slice(whole.length);
     fault.prepend(button);
   }
-  if (faults.length) turn(area, Number(faults[0].firstChild.textContent.split(' ')[1]));
 }
 
 function turn(area, line) {
