@@ -31,6 +31,7 @@ from scheduler.reports.picture.wording import (
     describe_gpus,
     describe_node,
     describe_scarcity,
+    list_block_facts,
 )
 
 CARD_PX = 325  # the width of a card's track in a window of 1440 px
@@ -220,6 +221,7 @@ def _render_blocks(blocks: list[Block], card: NodeCard, style: WallStyle) -> Saf
 @lru_cache(maxsize=_CACHED_BRICKS, typed=True)
 def _render_block(block: Block, node: str, is_down: bool, lanes: int, style: WallStyle) -> SafeString:
     first = block.first
+    is_listed = style.is_selectable and len(block.bricks) == 1 and not block.is_rest  # by a dock without a request
     context = {
         "box": _format_box(block, lanes) if block.width else None,
         "kind": block.kind,
@@ -233,6 +235,7 @@ def _render_block(block: Block, node: str, is_down: bool, lanes: int, style: Wal
         "count": len(block.bricks) if len(block.bricks) > 1 else 0,
         "title": describe_block(block, dict(style.meanings), style.resource),
         "workloads": " ".join(block.workloads),
+        "facts": list_block_facts(block, dict(style.meanings), style.resource) if is_listed else "",
         "is_option": style.is_selectable,
         "selection": _choose_selection(block, node) if style.is_selectable else "",
     }

@@ -119,8 +119,12 @@ def describe_change(block: Block) -> str:
 
 
 def describe_block(block: Block, meanings: Mapping[str, str], resource: str = CPU) -> str:
+    subject = block.first.key if len(block.bricks) == 1 else _count_pods(block)
+    return f"{subject}: {list_block_facts(block, meanings, resource)}"
+
+
+def list_block_facts(block: Block, meanings: Mapping[str, str], resource: str) -> str:
     first = block.first
-    subject = first.key if len(block.bricks) == 1 else _count_pods(block)
     facts = [_format_cpu(block.milli_cpu) if block.milli_cpu else "no cpu request"]
     if memory := sum(brick.memory for brick in block.bricks):
         facts.append(f"{format_resource(MEMORY, memory)} memory")
@@ -138,7 +142,7 @@ def describe_block(block: Block, meanings: Mapping[str, str], resource: str = CP
         facts.append(MEANINGS["terminating"])
     if first.mark and meanings[first.mark]:
         facts.append(meanings[first.mark])
-    return f"{subject}: {', '.join(facts)}"
+    return ", ".join(facts)
 
 
 def count_nodes(nodes: Sequence[PictureNode]) -> list[tuple[str, str]]:

@@ -48,11 +48,11 @@ export function buildDrawnDock(selection, state) {
 /** @returns {DrawnPod[]} */
 function listBricks() {
   return [...document.querySelectorAll(PLACED_BRICK)].map((brick) => {
-    const { dataset, title } = /** @type {HTMLElement} */ (brick);
-    const { select = '', workload = '' } = dataset;
+    const { dataset } = /** @type {HTMLElement} */ (brick);
+    const { select = '', workload = '', facts = '' } = dataset;
     const name = splitSelection(select)[1];
     const node = brick.closest('[data-node]')?.getAttribute('data-node') ?? '';
-    return { select, name, node, workload, requests: title.replace(name, '').replace(/^\W+/, '') };
+    return { select, name, node, workload, requests: facts };
   });
 }
 
