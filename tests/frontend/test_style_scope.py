@@ -32,6 +32,7 @@ SHARED_PROPERTIES = {
     "--dock-h": {"board", "node-rows", "selection-dock", "cluster-picture"},  # the height of either dock
     "--hang": {"why", "fix-list"},  # the indent of a wrapped line
     "--label-w": {"object-page", "node-list", "bar-table"},  # the first column of an object's page
+    "--lane-h": {"cluster-picture", "what-if-result"},  # the height of a row of bricks
     "--names": {"lanes", "why"},  # the columns to the left and the right of pod-lanes
     "--notes": {"lanes", "why"},
     "--own": {"pod-bar", "bar-table", "node-rows"},  # the colour that data-colour selects

@@ -89,7 +89,7 @@ def test_saving_a_node_is_an_event_with_its_actor(cluster, admin_client):
 @pytest.mark.django_db(transaction=True)
 def test_open_boards_are_told_of_a_saved_form_once_it_is_on_disk(cluster, admin_client, monkeypatch):
     told = []
-    monkeypatch.setattr(commit, "publish", lambda *news: told.append((news, connection.in_atomic_block)))
+    monkeypatch.setattr(commit, "publish", lambda *news, is_edit: told.append((news, connection.in_atomic_block)))
     save(admin_client, Node.objects.get(cluster=cluster, name="node-0"), labels=[("a", "b")])
     assert told == [((cluster.pk, last_event(cluster).seq), False)]
 

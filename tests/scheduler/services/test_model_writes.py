@@ -354,7 +354,7 @@ def test_signals_are_sent_once(cluster):
 @pytest.mark.django_db(transaction=True)
 def test_others_learn_of_a_write_only_after_its_commit(cluster, node, monkeypatch):
     published, cache = [], LRUCache(2)
-    monkeypatch.setattr(commit, "publish", lambda cluster_id, seq, events=None: published.append(seq))
+    monkeypatch.setattr(commit, "publish", lambda cluster_id, seq, *_, **__: published.append(seq))
     with roll_back():
         take_step(cluster.pk)
         cache.put("lost", 1)

@@ -177,7 +177,7 @@ async def test_news_follow_a_commit(settings, monkeypatch):
     done = await database_sync_to_async(execute)(cluster.pk, Schedule())
     heard = await asyncio.wait_for(layer.receive("listener"), 5)
     summary = {"after": done.events[0].seq - 1, "kinds": ["Pod"], "statuses": []}
-    assert heard == {"type": "news", "cluster": cluster.pk, "seq": done.last_seq, "summary": summary}
+    assert heard == {"type": "news", "cluster": cluster.pk, "seq": done.last_seq, "is_edit": True, "summary": summary}
 
 
 def test_without_a_broker_a_command_succeeds_all_the_same(settings, monkeypatch):
