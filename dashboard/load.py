@@ -2,13 +2,16 @@
 
 They compete with every other request for the interpreter, so a web process runs one at a time. The others wait here,
 where they hold no thread and no database connection, and those beyond the limit are rejected. Frames and
-forecasts follow every action, so each cluster has turns of its own for them.
+forecasts follow every action, so each cluster has turns of its own for them. While frames queue, writes wait.
 """
 
 import asyncio
 import json
+import sys
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import cache
 from time import monotonic, sleep, thread_time
 from typing import ClassVar
 from urllib.parse import parse_qs
@@ -63,6 +66,10 @@ MAX_PAUSE_SECONDS = 2.0
 _POLL_SECONDS = 0.01
 _HEAD_START_SECONDS = 0.1  # of CPU, in which a small cluster's forecast ends
 _MAX_CLUSTERS = 3  # whose frames, or whose forecasts, are computed at a time
+BOARD_THREADS = 4  # so that one cluster's slow update holds up no other board
+_MAX_WRITE_WAIT_SECONDS = 3.0  # a scheduler gives up on renewing its lease after 5 s
+_WRITE_POLL_SECONDS = 0.05
+_LONGEST_TURN_SECONDS = 0.005  # Python's default switch interval
 BUSY = "The server is busy with other simulations. Try again in a few seconds."
 
 
@@ -90,6 +97,11 @@ def _is_saved_run(scope: Message) -> bool:
 def _is_watch(scope: Message) -> bool:
     query = scope["query_string"].decode("latin-1")
     return scope["path"].startswith("/kube/") and "watch" in parse_qs(query, keep_blank_values=True)
+
+
+def _is_cluster_write(scope: Message) -> bool:
+    is_of_cluster = scope["path"].startswith("/kube/") or scope["path"].endswith("/commands/")
+    return is_of_cluster and scope["method"] not in ("GET", "HEAD")
 
 
 def is_expensive(scope: Message) -> bool:
@@ -222,6 +234,7 @@ class ShareProcess:
     """Limits expensive requests, and gives frames, forecasts and saved runs turns of their own."""
 
     other_requests: ClassVar[int] = 0  # under way
+    board_reads: ClassVar[int] = 0  # polls and frames that run or wait
 
     def __init__(self, application: Application) -> None:
         self._application = application
@@ -237,12 +250,47 @@ class ShareProcess:
             return await self._saved_runs(scope, receive, send)
         if _is_watch(scope):  # it is open for minutes, and mostly idle
             return await self._application(scope, receive, send)
-        ShareProcess.other_requests += 1
-        try:
+        if _is_cluster_write(scope):
+            await _await_board_threads()
+        with count_request():
             limit = self._frames if _is_frame(scope) else self._others
             return await limit(scope, receive, send)
-        finally:
-            ShareProcess.other_requests -= 1
+
+
+@contextmanager
+def count_request() -> Iterator[None]:
+    """Count a request or a frame to which forecasts give way. The more there are, the longer a thread's turn lasts.
+
+    A thread that waits for the interpreter wakes once per turn, so short turns among many threads waste the CPU.
+    """
+    _add_requests(1)
+    try:
+        yield
+    finally:
+        _add_requests(-1)
+
+
+def _add_requests(number: int) -> None:
+    ShareProcess.other_requests += number
+    least = _read_first_switch_interval()
+    sys.setswitchinterval(max(least, min(least * ShareProcess.other_requests**2 / 2, _LONGEST_TURN_SECONDS)))
+
+
+@cache
+def _read_first_switch_interval() -> float:
+    return sys.getswitchinterval()
+
+
+def are_board_threads_busy() -> bool:
+    """Return whether another poll or frame would have to wait."""
+    return ShareProcess.board_reads >= BOARD_THREADS
+
+
+async def _await_board_threads() -> None:
+    """Let the boards show the earlier writes first. Otherwise new writes take the process, and no frame is current."""
+    deadline = monotonic() + _MAX_WRITE_WAIT_SECONDS
+    while are_board_threads_busy() and monotonic() < deadline:
+        await asyncio.sleep(_WRITE_POLL_SECONDS)
 
 
 class GivingWay:

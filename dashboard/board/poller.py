@@ -13,29 +13,23 @@ from config.database_threads import read_database
 from dashboard.board.frames.schemas import Rights, build_stamp, describe_head, read_revisions
 from dashboard.board.viewers import Viewer as Viewer
 from dashboard.board.viewers import read_rights
+from dashboard.load import BOARD_THREADS, ShareProcess
 from scheduler.models import Cluster
 from scheduler.services.write_failures import correct_run_state
 from scheduler.store import keep_summaries
 
-_THREAD_COUNT = 4  # so that one cluster's slow update holds up no other board
-_THREADS = ThreadPoolExecutor(_THREAD_COUNT, "board")
+_THREADS = ThreadPoolExecutor(BOARD_THREADS, "board")
 _Result = TypeVar("_Result")
-_reads: set[object] = set()  # that run or wait
 
 
 async def read_on_thread(read: Callable[..., _Result], *arguments: Any) -> _Result:
     """Call a function that reads the database, as a request would."""
-    _reads.add(own := object())
+    ShareProcess.board_reads += 1
     try:
         with keep_summaries():
             return await read_database(_THREADS, read, *arguments)
     finally:
-        _reads.remove(own)
-
-
-def are_threads_busy() -> bool:
-    """Return whether another read would have to wait."""
-    return len(_reads) >= _THREAD_COUNT
+        ShareProcess.board_reads -= 1
 
 
 @dataclass

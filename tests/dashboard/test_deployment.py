@@ -3,7 +3,9 @@
 import asyncio
 import re
 import runpy
+from contextlib import ExitStack
 from pathlib import Path
+from unittest.mock import Mock
 from urllib.parse import unquote
 
 import pytest
@@ -183,6 +185,38 @@ async def test_each_cluster_has_its_own_turns_for_status_lines_and_forecasts(set
     assert running == ["a", "b", "c"]
     finish.set()
     assert [status for status, *_ in await asyncio.gather(*admitted)] == [200] * 6
+
+
+async def test_only_a_write_to_a_cluster_waits_for_queued_frames_and_not_for_ever(monkeypatch):
+    served = []
+
+    async def serve(scope, receive, send):
+        served.append(scope["path"])
+
+    def start(method, path):
+        scope = {"method": method, "path": path, "query_string": b""}
+        return asyncio.create_task(load.ShareProcess(serve)(scope, None, None))
+
+    monkeypatch.setattr(load.ShareProcess, "board_reads", load.BOARD_THREADS)
+    monkeypatch.setattr(load, "_MAX_WRITE_WAIT_SECONDS", 600)
+    writes = [start("PATCH", "/kube/lab/write"), start("POST", "/c/lab/commands/")]
+    await asyncio.gather(start("GET", "/kube/lab/read"), start("POST", "/login/"))
+    monkeypatch.setattr(load, "_MAX_WRITE_WAIT_SECONDS", 0)
+    await start("PUT", "/kube/lab/lease")
+    assert served == ["/kube/lab/read", "/login/", "/kube/lab/lease"]
+    monkeypatch.setattr(load.ShareProcess, "board_reads", 0)
+    await asyncio.gather(*writes)
+    assert len(served) == 5
+
+
+def test_threads_take_longer_turns_while_many_requests_are_under_way(monkeypatch):
+    intervals = []
+    monkeypatch.setattr(load, "_read_first_switch_interval", lambda: 0.0002)
+    monkeypatch.setattr(load, "sys", Mock(setswitchinterval=intervals.append))
+    with ExitStack() as stack:
+        for _ in range(10):
+            stack.enter_context(load.count_request())
+    assert (intervals[0], max(intervals), intervals[-1]) == (0.0002, 0.005, 0.0002)
 
 
 @pytest.mark.parametrize(("cpu_seconds", "pause"), [(0.2, 0.2), (5, load.MAX_PAUSE_SECONDS)])

@@ -15,7 +15,8 @@ from dashboard.board.frames.forms import parse_view
 from dashboard.board.frames.presenters import Occasion
 from dashboard.board.frames.schemas import View
 from dashboard.board.frames.sharing import get_shared_frames
-from dashboard.board.poller import Status, are_threads_busy
+from dashboard.board.poller import Status
+from dashboard.load import are_board_threads_busy
 from scheduler.models import Cluster
 
 _MESSAGE_LIMIT = 8_000  # letters, as for the query of a request
@@ -127,7 +128,7 @@ class FrameConsumer(ClusterConsumer):
         self._checked_stamp = status.stamps[self.viewer]
         if not progress and self._checked_stamp == self._shown["stamp"]:
             return False
-        if are_threads_busy() and (progress or self._is_amid_run(feed, cluster)):
+        if are_board_threads_busy() and (progress or self._is_amid_run(feed, cluster)):
             if not progress:
                 feed.repeat_news()
                 feed.rest(_LONGEST_REST_SECONDS)

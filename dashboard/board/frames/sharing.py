@@ -9,7 +9,7 @@ from weakref import WeakValueDictionary
 from dashboard.board.frames.presenters import FramePresenter, Occasion
 from dashboard.board.frames.schemas import Frame, Rights, View, build_stamp
 from dashboard.board.poller import read_on_thread
-from dashboard.load import ShareProcess
+from dashboard.load import count_request
 from scheduler import store
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.models import Cluster
@@ -49,11 +49,8 @@ class _SharedFrames:
     async def _build_in_turn(self, presenter: FramePresenter, stamp: str) -> _Built:
         async with self._turn:
             began = monotonic()
-            ShareProcess.other_requests += 1  # forecasts give way
-            try:
+            with count_request():
                 return _Built(await read_on_thread(_present, presenter, stamp), monotonic() - began)
-            finally:
-                ShareProcess.other_requests -= 1
 
 
 _by_cluster: WeakValueDictionary[tuple[object, int], _SharedFrames] = WeakValueDictionary()

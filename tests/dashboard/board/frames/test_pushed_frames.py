@@ -237,7 +237,7 @@ async def test_an_unscored_frame_is_skipped_if_its_cycle_ends_while_it_is_built(
 
 
 async def test_a_busy_server_drops_only_the_frames_in_the_middle_of_a_run(cluster, monkeypatch):
-    monkeypatch.setattr("dashboard.board.frames.consumers.are_threads_busy", lambda: True)
+    monkeypatch.setattr("dashboard.board.frames.consumers.are_board_threads_busy", lambda: True)
     consumer, viewer, feed = FrameConsumer(), poller.Viewer(cluster.pk, "", True), Feed(0)
     consumer.viewer, consumer.cluster_id, consumer.send = viewer, cluster.pk, AsyncMock()
     await consumer.receive(json.dumps({"type": "view", "id": 1, "query": ""}))
