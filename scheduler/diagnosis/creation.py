@@ -283,7 +283,8 @@ def trace_rejection(
 
 def _trace_omitted(key: ObjectKey, omitted: ObjectKey) -> RootCause:
     """Return the cause for a simulated refusal that a real cluster need not share."""
-    advice = f"Add the {omitted[0]} objects to the input."
+    kind = omitted[0]
+    advice = f"Add the {kind} objects to the input."
     cause = RootCause("", advice, code="refused", subject=omitted, predicate="is not in the input", source="simulated")
     return cause.expand_title(f"If the cluster lacks it too, it refuses the pods of {format_key(key)}.")
 

@@ -63,13 +63,13 @@ def _describe_result_briefly(tried: Tried) -> str:
     if result.outcome == "unfinished":
         return "Inconclusive."
     if result.fits and result.is_placement and len(result.nodes) > 1:
-        return f"{len(result.nodes):,} pods on {count(len(set(result.nodes)), 'node')}."
+        return f"{count(len(result.nodes), 'pod')} on {count(len(set(result.nodes)), 'node')}."
     if not (result.fits and result.node) or result.is_placement:
         return f"{describe_result(tried).removesuffix('.')}."
     added, replicas = describe_added(result.scaling.added), result.replicas
     lead = "Fits" if added else f"Fits on `{result.node}`"
     if replicas and replicas.desired > 1:
-        lead = f"{replicas.scheduled:,} of {replicas.desired:,} fit"
+        lead = f"{replicas.scheduled:,} of {replicas.desired:,} {'fits' if replicas.scheduled == 1 else 'fit'}"
     parts = (f"{lead} if {added}" if added else lead, _describe_victims(result.preempted), _describe_queue(result))
     return f"{'; '.join(filter(None, parts))}."
 

@@ -102,7 +102,9 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
         risk: RiskLevel = "destructive" if remedy.risk == "destructive" else "high"
         return replace(remedy, result=join_sentences(f"{result}, but {names}.", gap), risk=risk)
     if gap:
-        fitting = f"{scheduled:,} of {desired:,} fit" + (f" if {added}" if added else "")
+        fitting = f"{scheduled:,} of {desired:,} {'fits' if scheduled == 1 else 'fit'}" + (
+            f" if {added}" if added else ""
+        )
         short = f"{fitting}. The effect on {count(len(unknown), 'workload')} is unknown."
         return replace(remedy, result=f"{result}. {gap}", short_result=short)
     caveats = report_autoscalers(baseline, run).caveats if whole.launches else []
