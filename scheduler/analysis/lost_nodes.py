@@ -71,7 +71,7 @@ def explain_unreplaced(state: SimulationState, pod: Pod) -> str:
     if has_unknown_owner(pod):
         return UNKNOWN_OWNER
     if is_orphan(pod):
-        return "It is on a lost node, and no controller recreates it."
+        return "No controller recreates a bare pod of a lost node."
     key = controller_of(pod)
     job = state.cluster.get(*key) if key and key[0] == "Job" else None
     if isinstance(job, Workload) and awaits_stopped_pods(job) and not job.is_finished:
