@@ -14,6 +14,7 @@ from scheduler import store
 from scheduler.diagnosis.findings import Audit, Extent, Finding, Status
 from scheduler.diagnosis.problem_nodes import mark_problem_nodes
 from scheduler.engine.formatting import strip_markup
+from scheduler.engine.notices import NOT_CHECKED
 from scheduler.models import Cluster
 from scheduler.reports.diagnosis_text import ProblemReport
 from scheduler.reports.page_picture import draw_for_page
@@ -54,7 +55,8 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         counters=list_counters(audit),
         picture=picture,
         omissions=[notice for notice in notices if notice.is_omission],
-        notices=[notice for notice in notices if not notice.is_omission],
+        # `audit.lacking` names the kinds that were not checked.
+        notices=[notice for notice in notices if not notice.is_omission and notice.code != NOT_CHECKED],
         rows=[present_finding(finding, context, number) for number, finding in page],
         paging=page,
         is_filtered=bool(text) or counter in Extent._fields,

@@ -263,3 +263,8 @@ def test_the_line_of_a_fix_has_its_drawback_and_leaves_its_other_risks_to_a_sele
     assert ["Restarts pods." in part for part in (line, rest)] == [False, True]
     untried = render_to_string("common/_fix.html", {"fix": replace(fix, result="", works=None), "key": "a"})
     assert "Not tried." in untried.partition("</summary>")[0]
+
+
+def test_a_kind_that_the_input_lacks_is_named_once(browser):
+    cluster_import("bare", [Source("bare.json", content=json.dumps(a_node("n1")).encode())])
+    assert browser.get("/c/bare/problems/").text.count("horizontalpodautoscalers") == 1
