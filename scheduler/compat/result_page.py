@@ -13,10 +13,10 @@ from scheduler.reports.charts.what_if import MAX_WORKLOADS
 from scheduler.reports.controls import word_for_page
 from scheduler.reports.tables import Table
 from scheduler.reports.what_if import build_tables, format_percent, list_facts, name_briefly, name_subject
-from scheduler.reports.what_if_page import Panel, ResultPage, build_result_page, unlink_names
+from scheduler.reports.what_if_page import FixRow, Panel, ResultPage, build_result_page, unlink_names
 from scheduler.what_if.result import Allocation, Result, WorkloadResult
 
-MAX_GROUPS, _NAMES, _ROW = 8, 46, 26
+MAX_GROUPS, _NAMES, _ROW, _SEGMENTS = 8, 46, 26, 24
 
 
 class Figure(NamedTuple):
@@ -142,3 +142,15 @@ def build_allocation(label: str, rows: Sequence[Allocation]) -> Chart:
         table.rows.append(cells)
     chart.add_bars(boxes)
     return chart
+
+
+def _list_segments(row: FixRow) -> list[bool]:
+    """Return whether each part of the tally's bar is reached. It is full or empty only if the tally is."""
+    if not (tally := row.fix.tally) or not tally.total:
+        return []
+    parts = min(tally.total, _SEGMENTS)
+    done = max(tally.done * parts // tally.total, tally.done > 0)
+    return [part < done for part in range(parts)]
+
+
+segments = property(_list_segments)

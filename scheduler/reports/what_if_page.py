@@ -4,10 +4,11 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from dataclasses import replace as replace_field
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from msgspec.structs import replace
 
+from scheduler.analysis.causes import Remedy, RiskLevel
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.charts import what_if as charts
 from scheduler.reports.charts.chart import Chart
@@ -26,7 +27,8 @@ from scheduler.what_if.fit_errors import explain_fit_errors
 from scheduler.what_if.result import FAILING, VERDICTS, Domain, Result, SuggestedFix
 from scheduler.what_if.shown_domain import select_shown_domain
 
-_LINE_LETTERS, _CHIP_PADDING, _SEGMENTS, _SHOWN_DOMAINS = 145, 5, 24, 6
+_LINE_LETTERS, _CHIP_PADDING, _SHOWN_DOMAINS = 145, 5, 6
+_SHORTFALLS = {"fails": "it still fails", "unknown": "the outcome is unknown"}
 
 
 @dataclass
@@ -58,13 +60,21 @@ class FixRow:
     is_shown: bool = False
 
     @property
-    def segments(self) -> list[bool]:
-        """Whether each part of the tally's bar is reached. It is full or empty only if the tally is."""
-        if not (tally := self.fix.tally) or not tally.total:
-            return []
-        parts = min(tally.total, _SEGMENTS)
-        done = max(tally.done * parts // tally.total, tally.done > 0)
-        return [part < done for part in range(parts)]
+    def remedy(self) -> Remedy:
+        """The fix for `common/_fix.html`. One that was kept although the answer is not ok shows how far it gets."""
+        fix, short = self.fix, ""
+        if fix.tally and fix.verdict in _SHORTFALLS:
+            short = f"{fix.tally.done:,} of {fix.tally.total:,} {fix.tally.label}; {_SHORTFALLS[fix.verdict]}."
+        return Remedy(
+            fix.title,
+            cast(RiskLevel, fix.risk),
+            tuple(fix.risks),
+            tuple(fix.commands),
+            result=fix.result,
+            works=None if fix.verdict == "fails" else fix.works,
+            drawbacks=tuple(fix.drawbacks),
+            short_result=short,
+        )
 
 
 @dataclass

@@ -79,4 +79,5 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     expect(page.get_by_role("group", name="Harmed workloads")).to_be_in_viewport(ratio=1)
     page.get_by_text("Details", exact=True).click()
     expect(page.get_by_role("region", name="Recovery").locator("[data-drawn]")).to_be_visible(timeout=15_000)
+    page.evaluate("scrollTo(0, 0)")  # a button that is partly under the top bar counts as too small
     assert violations(page) == []

@@ -5,14 +5,18 @@ import json
 import re
 
 import pytest
+from django.template.loader import render_to_string
+from django.utils.html import strip_tags
 
 from scheduler import services
 from scheduler.compat.replays import open_replay
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
+from scheduler.reports.what_if_page import FixRow
 from scheduler.selectors.problems import get_audit
 from scheduler.services.imports import DEMOS
 from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.what_if.result import SuggestedFix, Tally
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer, read_heading
 from tests.what_if.manifests import ZONE, deployment, node, pod
@@ -110,3 +114,34 @@ def test_a_comparison_with_the_snapshot_names_the_edits(cluster, operator):
     page = operator.get(f"{PAGE}compare/?origin=1", follow=True).text
     assert "Snapshot → Snapshot + 1 edit" in page
     assert '<li value="1">Cordon <code>c1</code></li>' in page
+
+
+@pytest.mark.parametrize(
+    ("verdict", "works", "tally", "result"),
+    [
+        ("ok", True, Tally(3, 3, "nodes drained"), "The whole result. They share a zone."),
+        ("fails", False, Tally(1, 3, "nodes drained"), "1 of 3 nodes drained; it still fails. They share a zone."),
+        ("fails", False, None, "The whole result. They share a zone."),
+        (
+            "unknown",
+            None,
+            Tally(3, 3, "nodes drained"),
+            "3 of 3 nodes drained; the outcome is unknown. They share a zone.",
+        ),
+        (None, False, None, "Does not solve it."),
+    ],
+)
+def test_the_line_of_a_fix_says_how_far_it_gets(verdict, works, tally, result):
+    risks = ["They share a zone."]
+    fix = SuggestedFix("Relax", "low", risks, [], "The whole result.", works, verdict=verdict, tally=tally)
+    fix.drawbacks = risks
+    row = FixRow(0, fix)
+    page = render_to_string("what_if/_fix.html", {"row": row, "fix": row.remedy, "key": "0"})
+    line = " ".join(strip_tags(page.partition("</summary>")[0]).split())
+    assert line.replace("Drawback: ", "") == f"Relax {result}"
+    assert ('data-works="yes"' in page) == (verdict == "ok")
+
+
+def test_a_row_keeps_the_segments_of_its_tally():
+    fix = SuggestedFix("Relax", "low", [], [], tally=Tally(1, 3, "nodes drained"))
+    assert FixRow(0, fix).segments == [True, False, False]
