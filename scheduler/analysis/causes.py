@@ -68,7 +68,7 @@ class Remedy:
     `edits` describe the change to a simulation, if one can try it. If a search for the Pending pod `pod` found it,
     `fix` does instead. `workload` is the top-level workload that it was tried for.
     A workaround leaves the cause alone or makes something worse, which `drawbacks` say.
-    `summary` has the change and its main cost in one line, or is "" if the title says enough.
+    `summary` has the change, its main cost and its drawbacks in one line, or is "" if the title says enough.
     `short_result` has the result in a few words, or is "" if `result` is short already.
     `abridgement` has a part of the title, and what stands for it in one line.
     A recovery needs a failed node to come back. A short answer leaves out an extra, and commands that delete data.

@@ -71,7 +71,7 @@ def name_workaround(finding: Finding) -> str:
 
 def _summarize_remedy(remedy: Remedy) -> str:
     """Return the change with its main risk, and with its result if that leaves a doubt."""
-    risk = "" if remedy.risk == "low" else join_sentences(f"Risk: {remedy.risk}.", *remedy.risks[:1])
-    text = remedy.summary or join_sentences(f"{remedy.title.removesuffix('.')}.", risk)
-    text = join_sentences(text, *(drawback for drawback in remedy.drawbacks if drawback not in text))
+    risk = () if remedy.risk == "low" else (f"Risk: {remedy.risk}.", *remedy.risks[:1])
+    costs = dict.fromkeys((*risk, *remedy.drawbacks))
+    text = remedy.summary or join_sentences(f"{remedy.title.removesuffix('.')}.", *costs)
     return text if remedy.works else join_sentences(text, remedy.result)
