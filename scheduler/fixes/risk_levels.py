@@ -42,6 +42,11 @@ def list_drawbacks(risks: Iterable[Risk]) -> list[Risk]:
     return [risk for risk in risks if isinstance(risk, Drawback) or risk.level is Level.DESTRUCTIVE]
 
 
+def is_summarized(risk: Risk) -> bool:
+    """Return whether the one-line summary of a fix states the risk."""
+    return risk.level >= Level.HIGH or isinstance(risk, ClientRisk | Drawback)
+
+
 def loses_data(risks: Iterable[Risk]) -> bool:
     return any(isinstance(risk, DataLoss | DataLeftBehind) for risk in risks)
 

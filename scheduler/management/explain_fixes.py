@@ -12,7 +12,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.placement import find_placement_fixes
 from scheduler.fixes.ranking import ranked
 from scheduler.fixes.report import Change, describe_note, describe_result, encode_fix, list_changes
-from scheduler.fixes.risk_levels import deletes_data, list_drawbacks
+from scheduler.fixes.risk_levels import deletes_data, is_summarized, list_drawbacks
 from scheduler.fixes.search import Search, Tried
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import LEFT_OUT, diff_change, report_change
@@ -80,7 +80,7 @@ class Fixes:
         if tried is None:
             return []
         self._advised.add(fix_id)
-        return indent_lines(self._list_details(tried, diffs, verbose=False, said=advice), "  ")
+        return indent_lines(self._list_details(tried, diffs, verbose=False, is_advised=bool(advice)), "  ")
 
     def format_lines(self, key: str, *, diffs: bool = True, verbose: bool = True) -> list[str]:
         if self._is_placed(key):
@@ -115,12 +115,12 @@ class Fixes:
                 kind = "a workaround, " if list_drawbacks(tried.risks) else ""
                 yield f"{row} ({kind}risk: {tried.risk.name.lower()})"
 
-    def _list_details(self, tried: Tried, diffs: bool, *, verbose: bool, said: str = "") -> Iterator[str]:
+    def _list_details(self, tried: Tried, diffs: bool, *, verbose: bool, is_advised: bool = False) -> Iterator[str]:
         """Without `verbose`, the YAML is shown only if no command makes the same change."""
         yield from (strip_markup(text) for text in (describe_result(tried), describe_note(tried)) if text)
         if tried.result.outcome == "no help":
             return
-        risks = [risk.text for risk in tried.risks if risk.text not in said]
+        risks = [risk.text for risk in tried.risks if not (is_advised and is_summarized(risk))]
         yield strip_markup(" ".join([f"Risk: {tried.risk.name.lower()}.", *risks[:1]]))
         yield from (f"      {strip_markup(risk)}" for risk in risks[1:])
         if tried.commands and deletes_data(tried.risks) and not verbose:
