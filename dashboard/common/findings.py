@@ -8,7 +8,7 @@ from scheduler.diagnosis.findings import Finding, Symptom
 from scheduler.diagnosis.suggestions import can_simulate, is_fixed_as_one
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
-from scheduler.reports.advice import list_advice
+from scheduler.reports.advice import NEXT, list_advice
 from scheduler.services.pods import get_pod_key
 
 LISTED_PODS, LISTED_WORKLOADS, MAX_DOTS = 20, 50, 12
@@ -56,7 +56,7 @@ class FindingView:
     def next_step(self) -> str:
         """The cause's advice, unless a simulated fix takes its place, as in `diagnose`."""
         advice = list_advice(self.finding, self.remedies, is_searched=True)
-        return next((line.text for line in advice if line.label == "Next"), "")
+        return next((line.text for line in advice if line.label == NEXT), "")
 
     @property
     def leads_with_advice(self) -> bool:

@@ -14,6 +14,7 @@ RELIABILITY = (
     "For a pod that fits on no node, Podium usually names the cause, and its first fix is the usual one about half the "
     "time. For placement, preemption and controllers, check its answer."
 )
+NEXT = "Next"  # the label of a cause's advice
 WITHHELD = "Its commands delete data: --verbose shows them."
 _HOW_TO_SEARCH = "Run with --fixes to find and simulate one."
 
@@ -39,11 +40,11 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
     if direct:
         yield Advice("Fix" if direct.works else "Try", _summarize_remedy(direct), direct)
         if step and is_preventive:
-            yield Advice("Next", step)
+            yield Advice(NEXT, step)
         if others and (direct.is_recovery or not others[0].is_workaround):
             yield Advice("Or", _summarize_remedy(others[0]), others.pop(0))
     if step and not (direct and direct.works):
-        yield Advice("Next", step)
+        yield Advice(NEXT, step)
     workarounds = [remedy for remedy in others if remedy.is_workaround]
     labels = ["Or"] if direct else [name_workaround(finding) if step else label_change(is_workaround=True), "Or"]
     for label, workaround in zip(labels, workarounds, strict=False):
