@@ -78,7 +78,7 @@ class FindingView:
         """The links, without one that the root cause repeats."""
         steps = []
         *links, root = self.finding.chain
-        for link in (*(link for link in links if link.text not in root.text), root):
+        for link in (*(link for link in links if link.text not in (root.text, *self.finding.cause.quotes)), root):
             before, name, after = link.text.partition(f"`{format_name(link.subject)}`")
             steps.append(Step(link, before, after) if name and link.subject[2] else Step(link, link.text, None))
         return steps
@@ -86,12 +86,12 @@ class FindingView:
     @property
     def short_chain(self) -> list[Step]:
         """The chain below a row that states the cause. It only names that cause, and is empty if it adds nothing."""
-        *steps, root = self.chain
-        cause, row = self.finding.cause, self.finding.describe_briefly()
-        if all(link.text in row or self._restates_title(link) for link in cause.path):
+        cause, (*steps, root) = self.finding.cause, self.chain
+        in_row = (cause.detail, *cause.quotes)
+        if all(link.text in in_row or self._restates_title(link) for link in cause.path):
             return []
         name = Step(root.link, f"{cause.subject[0]} ", "") if cause.subject[2] else Step(root.link, cause.title, None)
-        return [*(step for step in steps if step.link.text not in row), name]
+        return [*(step for step in steps if step.link.text not in in_row), name]
 
     def _restates_title(self, link: Link) -> bool:
         """Return whether the link only says that the node of the title keeps a pod out."""

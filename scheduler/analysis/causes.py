@@ -183,6 +183,7 @@ class RootCause:
     predicate: str = field(default="", compare=False)
     former_title: str = field(default="", compare=False, repr=False)
     _split: tuple[str, str, str] = field(default=("", "", ""), compare=False, repr=False)  # title, text, and the rest
+    quotes: tuple[str, ...] = field(default=(), compare=False, repr=False)  # links and doubts that `text` repeats
 
     def __post_init__(self) -> None:
         if self.predicate:

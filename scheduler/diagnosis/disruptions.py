@@ -203,7 +203,7 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
         f"A victim's replacement (priority {pod.priority:,}) fits nowhere: {conflict.summary}.",
         _describe_broken_budget(evidence, preemption),
     )
-    cause = RootCause(text, code="displaced", subject=subject, predicate=predicate, path=links)
+    cause = RootCause(text, code="displaced", subject=subject, predicate=predicate, path=links, quotes=(source,))
     preemptor = evidence.state.pod(preemption.preemptor)
     needed = preemptor.priority if preemptor else pod.priority + 1
     if pod.priority >= needed:

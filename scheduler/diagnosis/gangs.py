@@ -35,7 +35,8 @@ def add_gang_facts(evidence: Evidence, cause: RootCause, group: Opaque) -> RootC
         advice = f"Compare its requests with the queue's share: {command}" if queue else f"Read its Events: {command}"
     else:
         return replace(cause, advice="Its pods start only together. Compare their requests with the free room.")
-    return replace(cause, text=fact, advice=advice, source="simulated", path=cause.chain)
+    quotes = (room.obstacle,) if room and len(members) >= needed else ()
+    return replace(cause, text=fact, advice=advice, source="simulated", path=cause.chain, quotes=quotes)
 
 
 def _format_queue_command(evidence: Evidence, name: str) -> str:

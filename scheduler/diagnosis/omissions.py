@@ -54,7 +54,7 @@ def trace_reported_reasons(
     predicate = "cannot be scheduled"
     if all(reason.code is not ReasonCode.OTHER for reason in failure.list_reasons()):  # else it may be of any length
         predicate += f": {failure.summarize_reasons()}"
-    return replace(cause, source="reported").replace_predicate(predicate)
+    return replace(cause, source="reported", quotes=(omission,)).replace_predicate(predicate)
 
 
 def describe_report(report: Report) -> str:

@@ -229,6 +229,7 @@ def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], o
         source="simulated",
         allows_search=allows_search,
         origin=("Admission", "", added) if is_selection and subject == owner else None,
+        quotes=(obstacle,),
     )
 
 
@@ -518,4 +519,5 @@ def trace_report(evidence: Evidence, pod: Pod, report: Report | None, finding: s
         source="simulated",
         path=path,
         progress=Progress.UNEXPLAINED,
+        quotes=(finding,),
     )

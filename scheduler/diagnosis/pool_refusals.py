@@ -34,6 +34,7 @@ def describe_obstacle(row: Prospect, doubts: Sequence[str]) -> RootCause:
     """Return the cause for a pod that this row's pool or group, the nearest of all, refuses."""
     cause = _classify_group(row.verdict) if row.verdict else _classify_pool(row)
     cause = replace(cause, text=join_sentences(row.describe(), *doubts), subject=row.key, source="simulated")
+    cause = replace(cause, quotes=tuple(doubts))
     if doubts and row.code in OF_MACHINES:
         title = f"Whether {format_key(row.key)} has an instance type for the pod is unknown"
         advice = "Supply a file of instance types, or Karpenter's Events."

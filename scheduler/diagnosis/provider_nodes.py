@@ -41,6 +41,4 @@ def mention_made_node(cause: RootCause | None, outlook: Outlook | None) -> RootC
     if not (cause and outlook and outlook.has_caveat("provider-node")):
         return cause
     doubt = outlook.caveats[0].text  # `qualify_outlook` has put it first
-    if doubt in cause.text:
-        return cause
-    return cause.extend_text(doubt)
+    return cause if doubt in cause.quotes else cause.extend_text(doubt)

@@ -64,6 +64,7 @@ class ShortGangs:
         cause = self._evidence.follow(gang.key)
         if cause is None or not cause.progress.is_problem:
             cause = RootCause(*shortfall, code="gang", subject=gang.key, predicate="cannot start", source="simulated")
+            cause = replace(cause, quotes=(room.obstacle,) if room and len(gang.members) >= gang.needed else ())
         if self._is_under_way(gang):
             cause = cause.replace_predicate("waits for more pods or room")
             cause = replace(cause, advice="", progress=Progress.WAITING)

@@ -67,7 +67,11 @@ def format_explanation(
         title = "" if cause.has(Trait.CONFLICT) else f"{cause.title}."  # that would be another pod's conflict
         lead = format_sentences([join_sentences(f"{pod.key} is Pending.", title)], "")
         reason = cause.detail
-        if explained.conflict and explained.conflict.text in cause.text and not _has_victims(explained):
+        if (
+            explained.conflict
+            and explained.conflict.text in (cause.text, *cause.quotes)
+            and not _has_victims(explained)
+        ):
             simulation = skipped
         details = [*simulation, *_list_details(diagnosis, cause, simulated=False, said=simulation)]
     else:

@@ -237,7 +237,8 @@ def test_the_rule_that_holds_pending_pods_is_told_if_the_chain_is_about_others()
 
 def test_a_chain_leaves_out_what_its_cause_says():
     owner, preempted = ("Deployment", "a", "web"), Link("Pod `a/web-1` was preempted.")
-    cause = RootCause(f"{preempted.text} It fits nowhere.", title="It lost a pod", subject=owner, path=(preempted,))
+    text = f"{preempted.text} It fits nowhere."
+    cause = RootCause(text, title="It lost a pod", subject=owner, path=(preempted,), quotes=(preempted.text,))
     row = present_finding(Finding(cause.title, (Symptom(owner, cause),)), "", tried=[])
     assert ([step.link.text for step in row.chain], row.short_chain) == ([cause.text], [])
 
