@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from scheduler.analysis.causes import NO_SUBJECT, Link, Remedy
+from scheduler.analysis.causes import Link, Remedy
 from scheduler.diagnosis.findings import Finding, Symptom
 from scheduler.diagnosis.suggestions import can_simulate, is_fixed_as_one
 from scheduler.engine.formatting import format_name
@@ -95,8 +95,7 @@ class FindingView:
 
     def _restates_title(self, link: Link) -> bool:
         """Return whether the link only says that the node of the title keeps a pod out."""
-        cause = self.finding.cause
-        return cause.is_node_fault and link.subject == NO_SUBJECT and f"`{cause.subject[2]}`" in link.text
+        return self.finding.cause.is_node_fault and self.finding.cause.subject[2] in link.nodes
 
     @property
     def undrawn_links(self) -> list[Link]:

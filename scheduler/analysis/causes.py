@@ -52,6 +52,7 @@ class Link:
     text: str
     source: Source = "reported"
     subject: ObjectKey = NO_SUBJECT
+    nodes: tuple[str, ...] = field(default=(), compare=False, repr=False)  # those that it says keep a pod out
 
     def as_json(self) -> dict[str, Any]:
         return {"text": strip_markup(self.text), "source": self.source, "object": encode_key(self.subject)}

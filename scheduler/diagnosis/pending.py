@@ -121,10 +121,11 @@ def _trace_nodes(evidence: Evidence, cycle: Cycle) -> Iterator[RootCause]:
     nodes = list(
         filter(is_only_unavailable, compress(cycle.snapshot.columns.nodes, ~union_rows(others, len(cycle.snapshot))))
     )
-    text = f"It would fit on {list_names(node.name for node in nodes)} but for a cordon or a temporary taint."
+    names = tuple(node.name for node in nodes)
+    text = f"It would fit on {list_names(names)} but for a cordon or a temporary taint."
     causes = {cause.code: cause for node in nodes[:_MAX_NODES][::-1] if (cause := trace_unavailable(evidence, node))}
     for cause in sorted(causes.values(), key=lambda cause: cause.progress.is_problem):
-        yield cause.prepend(Link(text, "simulated"))
+        yield cause.prepend(Link(text, "simulated", nodes=names))
 
 
 def _trace_template(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> Iterator[RootCause]:
@@ -251,7 +252,7 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
         return cause
     ties = (party for party in conflict.parties if party.role == "location" and party.key[0] == "PersistentVolume")
     links = (Link(tie.text, "simulated", tie.key) for tie in islice(ties, 1))
-    return cause.prepend(Link(conflict.text, "simulated"), *links)
+    return cause.prepend(Link(conflict.text, "simulated", nodes=conflict.named), *links)
 
 
 def _trace_conflict(evidence: Evidence, pod: Pod, conflict: Conflict) -> RootCause:

@@ -247,6 +247,14 @@ def test_a_chain_leaves_out_what_its_cause_says():
     assert [step.before for step in row.short_chain] == ["It waits for a claim.", "Deployment "]
 
 
+def test_a_link_that_only_names_the_node_of_the_title_is_not_drawn():
+    link = Link("It would fit on `n1` but for a cordon or a temporary taint.", nodes=("n1",))
+    for node, undrawn in (("n1", [link]), ("n2", [])):
+        cause = RootCause("It is cordoned.", subject=("Node", "", node), path=(link,))
+        row = present_finding(Finding("Cordoned", (Symptom(("Deployment", "a", "web"), cause),)), "", tried=[])
+        assert (row.undrawn_links, bool(row.short_chain)) == (undrawn, not undrawn)
+
+
 def test_a_searched_fix_names_its_workload_if_the_finding_has_others():
     cause, web, db = RootCause("Lost."), ("Deployment", "a", "web"), ("StatefulSet", "a", "db")
     fix = Remedy("Relax the spread", workload=web, pod="a/web-1", short_result="3 of 3 fit.")
