@@ -458,10 +458,7 @@ def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:
         subjects = list(dict.fromkeys(symptom.subject for symptom in ranked if not symptom.awaits_pod))
         subsets = sorted({symptom.cause.variant for symptom in ranked} - {""})
         if others := [subset for subset in subsets if subset != cause.variant]:
-            names_own = format_subsets([cause.variant]) in cause.text
-            text = join_sentences(
-                cause.text, f"The same requirement blocks {format_subsets(others if names_own else subsets)}."
-            )
+            text = join_sentences(cause.text, f"The same requirement blocks {format_subsets(others)}.")
             ranked = (replace(ranked[0], cause=replace(cause, text=text)), *ranked[1:])
         where = f" in {format_subsets(subsets)}" if subsets else ""
         predicate = f"cannot be scheduled{where}: {cause.title}"
