@@ -147,7 +147,7 @@ def _trace_template(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> 
     if stale:
         yield stale
     elif not key[0].endswith(("StatefulSet", "DaemonSet")) or not count_outdated(key, workload):
-        yield _trace_mutation(evidence, pod, differences, conflict.text if conflict else "")
+        yield _trace_mutation(evidence, pod, differences, conflict)
 
 
 def _apply_template(pod: Pod, written: PodSpec, *, is_whole: bool) -> Pod:
@@ -193,8 +193,8 @@ def _list_differences(pod: Pod, plain: Pod) -> dict[str, str]:
     return differences
 
 
-def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], obstacle: str) -> RootCause:
-    """`obstacle` says why no node suits the changed pod. Workloads that get the same selection share a finding."""
+def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], conflict: Conflict | None) -> RootCause:
+    """`conflict` says why no node suits the changed pod. Workloads that get the same selection share a finding."""
     owner, annotations = evidence.find_owner(pod), pod.annotations
     namespace = evidence.state.cluster.get("Namespace", "", pod.namespace)
     subject, source, advice = (
@@ -214,7 +214,8 @@ def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], o
         subject, source = get_key("LimitRange", ranges[0]), f"the defaults of LimitRange `{ranges[0].name}`"
         advice = "Check those defaults, which apply because the manifest has no such requests."
     added = join_words([f"{part} {value}".rstrip() for part, value in differences.items()])
-    is_named = all(value in obstacle for value in differences.values())
+    obstacle, selection = (conflict.text, conflict.blocker.qualifier) if conflict else ("", "")
+    is_named = set(differences.values()) <= {"", selection}
     parts = join_words(list(differences)) if is_named else added
     text = join_sentences(f"It would fit as its template has it. Its {parts} came from {source}.", obstacle)
     is_selection = all(differences.values())
