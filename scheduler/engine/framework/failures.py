@@ -184,6 +184,7 @@ class Statement:
     figures: tuple[Figure, ...] = ()
     setting: str = ""
     detail: str = ""
+    names_holder: bool = False  # whether `text` says whose pods are in the way
 
 
 def describe_nodes(cycle: CycleContext, rows: BoolArray) -> str:

@@ -269,4 +269,5 @@ def _explain(cycle: CycleContext, query: CauseQuery) -> Statement:
     holder = name_sole_holder(query)
     used = f"{holder} uses" if holder else "is in use"
     origin = " (hostNetwork)" if cycle.pod.pod.spec.host_network else ""
-    return Statement(f"{query.subject} needs {query.constraint.label}{origin}, which {used} on {query.nodes}.")
+    text = f"{query.subject} needs {query.constraint.label}{origin}, which {used} on {query.nodes}."
+    return Statement(text, names_holder=bool(holder))

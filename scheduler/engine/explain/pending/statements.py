@@ -101,7 +101,7 @@ def _name_collisions(cycle: Cycle, statement: Statement, deciding: Sequence[Cons
     parties = (party for constraint in deciding if constraint.plugin in _COLLISIONS for party in constraint.parties)
     keys = dict.fromkeys(party.key for party in parties if party.pods or party.role == "match")
     names = [name_object(key) for key in keys if key != own]
-    if not names or (is_spread and statement.setting) or any(name in statement.text for name in names):
+    if not names or (is_spread and statement.setting) or statement.names_holder:
         return statement
     listed = join_words(names if len(names) <= 2 else [names[0], "others"])
     verb = "also counts" if is_spread and len(deciding) == 1 else "collides with"

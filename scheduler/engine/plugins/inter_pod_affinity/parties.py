@@ -102,7 +102,7 @@ def _explain_anti_affinity(cycle: CycleContext, query: CauseQuery) -> Statement:
         labels = join_words([f"`{key}={cycle.pod.labels[key]}`" for key in keys if key in cycle.pod.labels])
         start = f"It has the label{'s' * (len(keys) > 1)} {labels}" if labels else f"It is a pod with {selector}"
         text = f"{start}, which the anti-affinity of {whose} keeps off {query.nodes}."
-        return Statement(text, setting="labels" if labels else "")
+        return Statement(text, setting="labels" if labels else "", names_holder=len(blamed) == 1)
     domains = len(np.unique(cycle.snapshot.columns.label(term.key)[0][query.rows]))
     figures, is_host = (Figure("domains", term.key, domains),), term.key == HOSTNAME
     is_own = [party.key for party in blamed] == [find_workload(cycle.snapshot, cycle.pod.pod)]
@@ -112,14 +112,14 @@ def _explain_anti_affinity(cycle: CycleContext, query: CauseQuery) -> Statement:
     if not term.matches(cycle.pod):
         where = "" if is_host else f" by `{term.key}`"
         avoided = f"{holder} ({selector})" if holder else f"pods with {selector}"
-        return Statement(f"Its anti-affinity{where} to {avoided} rules out {query.nodes}.")
+        return Statement(f"Its anti-affinity{where} to {avoided} rules out {query.nodes}.", names_holder=bool(holder))
     rule = f"Its anti-affinity allows one pod with {selector} per {'node' if is_host else f'`{term.key}`'}."
     if is_host:
         taken = query.inflect("has one already", "have one each") + (f" ({holder})" if holder else "")
     else:
         where = f"{domains:,} domains, which each have" if domains > 1 else "a domain that has"
         taken = f"{query.inflect('is', 'are')} in {where} one already"
-    return Statement(f"{rule} {capitalize(query.nodes)} {taken}.", figures)
+    return Statement(f"{rule} {capitalize(query.nodes)} {taken}.", figures, names_holder=is_host and bool(holder))
 
 
 def find_parties(cycle: CycleContext, query: PartyQuery) -> Iterator[Party]:
