@@ -47,4 +47,4 @@ def suggest_fewer_replicas(state: Simulation, cycle: Cycle) -> list[Candidate]:
     title = f"Scale {format_key(key)} down to **{count(len(placed), 'replica')}**"
     edits = (Patch(key, (Put(("spec", "replicas"), len(placed)),)),)
     effort = Effort.SETTING if 2 * len(placed) >= summary.desired or len(placed) == 1 else Effort.GIVE_UP
-    return [(Fix(FEWER_REPLICAS, title, edits, effort, summary.desired - len(placed)),)]
+    return [(Fix(FEWER_REPLICAS, title, edits, effort, summary.desired - len(placed), named=(key,)),)]

@@ -59,4 +59,4 @@ def _scale_up(state: Simulation, key: ObjectKey, more: int) -> Fix:
     replicas = summarize_workload(state, key).desired
     title = f"Scale {format_key(key)} from {replicas} to **{replicas + more}**"
     edits = (Patch(key, (Put(("spec", "replicas"), replicas + more),)),)
-    return Fix("scale-partner", title, edits, Effort.SETTING, more, aim=Aim.CAUSE)
+    return Fix("scale-partner", title, edits, Effort.SETTING, more, aim=Aim.CAUSE, named=(key,))

@@ -115,7 +115,8 @@ def propose_restart(pattern: Pattern) -> Proposal | None:
     measures = {*_build_skew_measures(pattern).values(), *(proposal.measure for proposal in preferences)}
     if not key or not any(measure(pattern.nodes) for measure in measures):
         return None
-    fix = _change_pod(pattern, "restart", f"Restart {key[0]} `{key[2]}`", _mark_restart(pattern))
+    title, edits = f"Restart {key[0]} `{key[2]}`", pod_patch(pattern.newest, _mark_restart(pattern))
+    fix = Fix("restart", title, edits, Effort.SETTING, aim=Aim.CAUSE, named=(key,))
     return Proposal([fix], lambda nodes: sum(measure(nodes) for measure in measures))
 
 

@@ -71,7 +71,7 @@ def change_strategy(state: Simulation, key: ObjectKey, *, is_own: bool = False, 
     outage = "No replica is available during a rollout."
     note = outage if all(needed >= summary.desired for summary in deployments) else ""
     edits, short = (Patch(key, (Put(path, needed),)),), f"Set maxUnavailable to **{needed}**" if is_own else ""
-    yield Fix("rollout", title, edits, Effort.SETTING, note=note, aim=Aim.CAUSE, short_title=short)
+    yield Fix("rollout", title, edits, Effort.SETTING, note=note, aim=Aim.CAUSE, short_title=short, named=(key,))
     title = f"Set the strategy of {key[0]} `{key[2]}` to **Recreate**"
     yield Fix(
         "rollout",
@@ -80,6 +80,7 @@ def change_strategy(state: Simulation, key: ObjectKey, *, is_own: bool = False, 
         Effort.GIVE_UP,
         note=outage,
         aim=Aim.CAUSE,
+        named=(key,),
     )
 
 

@@ -159,7 +159,7 @@ def describe_success(result: Result) -> str:
 def describe_note(one: Tried) -> str:
     """Return the fix's own note, the workloads that it changes, and why a milder fix was refused."""
     changed = (edit.key for edit in one.result.plan.changes if edit.key[0] in WORKLOAD_KINDS)
-    names = [f"{kind} `{name}`" for kind, _, name in dict.fromkeys(changed) if f"{kind} `{name}`" not in one.fix.title]
+    names = [f"{key[0]} `{key[2]}`" for key in dict.fromkeys(changed) if key not in one.fix.named]
     where = f"Changes {list_some(names)}." if names else ""
     refused = "{}: refused. {}".format(*one.instead_of) if one.instead_of else ""
     return " ".join(part for part in (one.fix.note, where, refused) if part)

@@ -189,7 +189,8 @@ class _Sizer:
                     freed[name] = freed.get(name, 0) + (request - target) * len(group.pods)
                     share = max(share, 1 - target / request)
         title = f"Lower the request of {name_object(group.key)} for {join_words(changes)}"
-        return _Cut(group.key, pod, Fix("right-size", title, pod_patch(pod, *puts), Effort.MOVE, share), freed)
+        fix = Fix("right-size", title, pod_patch(pod, *puts), Effort.MOVE, share, named=(group.key,))
+        return _Cut(group.key, pod, fix, freed)
 
 
 def _is_resizable(pod: Pod) -> bool:

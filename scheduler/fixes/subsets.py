@@ -8,7 +8,7 @@ from scheduler.analysis.subsets import CompositeWorkload, SubsetSummary, find_co
 from scheduler.engine.formatting import capitalize, join_words
 from scheduler.engine.framework.fixes.change import Candidate, Effort, Fix, Patch, Put
 from scheduler.engine.framework.fixes.manifests import apply_puts
-from scheduler.engine.objects import Pod
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
@@ -35,8 +35,8 @@ def suggest_subset_fixes(state: Simulation, pod: Pod) -> list[Candidate]:
     key = composite.summary.key
     is_accepted = partial(_is_accepted, state.get_manifest(key))
 
-    def build_fix(kind: str, title: str, puts: list[Put]) -> Fix:
-        return Fix(kind, title, (Patch(key, tuple(puts)),), Effort.GIVE_UP)
+    def build_fix(kind: str, title: str, puts: list[Put], *named: ObjectKey) -> Fix:
+        return Fix(kind, title, (Patch(key, tuple(puts)),), Effort.GIVE_UP, named=named)
 
     moves = islice(filter(is_accepted, _list_moves(composite, full)), _MAX_VARIANTS)
     variants = tuple(build_fix("subset-replicas", _describe_move(composite, puts), puts) for puts in moves)
@@ -44,7 +44,7 @@ def suggest_subset_fixes(state: Simulation, pod: Pod) -> list[Candidate]:
     adaptive = [_ADAPTIVE]
     if not composite.owner.adaptive and is_accepted(adaptive):
         title = f"Set the scheduleStrategy of UnitedDeployment `{key[2]}` to **Adaptive**"
-        candidates.append((build_fix("adaptive", title, adaptive),))
+        candidates.append((build_fix("adaptive", title, adaptive, key),))
     return candidates
 
 

@@ -175,7 +175,7 @@ class _Proposer:
             return None  # an operator would undo it
         level = cast(RiskLevel, max((risk.level for risk in risks), default=Level.LOW).name.lower())
         title = tried.fix.short_title or tried.fix.title
-        if any(f"{key[2]}`" not in title for key in workloads):
+        if set(workloads).difference(tried.fix.named if title == tried.fix.title else ()):
             title = (
                 f"For {list_some(name_objects(sorted(workloads, key=format_name)), 2)}, {title[0].lower()}{title[1:]}"
             )

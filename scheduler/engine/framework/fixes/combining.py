@@ -25,6 +25,7 @@ def combine_fixes(fixes: list[Fix]) -> Fix:
         aim=max(map(get_aim, fixes)),
         short_title=join_titles(list(dict.fromkeys(fix.short_title or fix.title for fix in fixes))),
         is_conditional=any(fix.is_conditional for fix in fixes),
+        named=tuple(key for fix in fixes for key in fix.named),
     )
 
 
