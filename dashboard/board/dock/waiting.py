@@ -30,6 +30,7 @@ def load_wait(cluster: Cluster, pod: Pod, *, is_diagnosed: bool) -> tuple[Wait, 
     if row is None:  # it may have been deleted since the request began
         return Wait(statement.format(pod), timers), statement
     page = build_pod_page(cluster, row, pod, records, records[0] if records else None)
+    has_cause = bool(page.outlook.lead or (statement.rest and last and last.evidence.cause))
     if page.headline != statement.format(pod):  # the page knows more
         statement = Statement("", page.headline)
     with store.reading(cluster.pk, cluster.seq) as state:
@@ -37,8 +38,7 @@ def load_wait(cluster: Cluster, pod: Pod, *, is_diagnosed: bool) -> tuple[Wait, 
     facts = page.facts
     if fit:
         facts = [_describe_fit(fit), *facts]
-        is_told = fit["because"] in page.headline or bool(page.diagnosis and page.diagnosis.overrides_simulation)
-        if not is_told and not fit["error"]:
+        if not (has_cause or fit["error"] or (page.diagnosis and page.diagnosis.overrides_simulation)):
             statement = statement._replace(rest=join_sentences(statement.rest, fit["because"]))
     return Wait(statement.format(pod), facts, sort_findings(page, page.has_fixes).shown, page.has_fixes), statement
 
