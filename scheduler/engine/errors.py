@@ -98,6 +98,7 @@ class PluginError(PodiumError):
     """
 
     hook = ""
+    plugin = ""  # the plugin whose name begins the message, if one does
 
 
 def aggregate(errors: Iterable[Invalid | str]) -> str:

@@ -81,12 +81,11 @@ def _to_plugin_error(plugin: Any, hook: str, problem: Exception, method: Functio
 
     An error from a nested hook, as when `explain` calls `score`, is returned unchanged.
     """
-    start = f"{plugin.name}."
-    if isinstance(problem, PluginError) and str(problem).startswith(start):
+    if isinstance(problem, PluginError) and problem.plugin == plugin.name:
         return problem
     raised = f"raised {type(problem).__name__}: {problem}{_format_location(problem, method)}"
-    error = PluginError(f"{start}{hook} {problem if isinstance(problem, PluginError) else raised}")
-    error.hook = hook
+    error = PluginError(f"{plugin.name}.{hook} {problem if isinstance(problem, PluginError) else raised}")
+    error.plugin, error.hook = plugin.name, hook
     return error
 
 
