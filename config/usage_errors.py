@@ -14,9 +14,10 @@ _INVALID_CHOICE = re.compile(r"invalid choice: '(.*)' \(choose from (.*)\)$")
 _UNKNOWN_OPTION = re.compile(r"unrecognized arguments: (?:.* )??(--[\w-]+)")
 
 
-def suggest(word: str, known: Iterable[str]) -> str:
+def suggest(word: str, known: Iterable[str], prefix: str = "") -> str:
     """Return a sentence, with a leading space, that names the closest known word, or "" if none is close."""
-    return "".join(f" Did you mean {match}?" for match in get_close_matches(word, list(known), n=1) if match != word)
+    matches = get_close_matches(word, list(known), n=1)
+    return "".join(f" Did you mean {prefix}{match}?" for match in matches if match != word)
 
 
 def add_suggestions(parser: Parser) -> Parser:
@@ -42,5 +43,5 @@ def _report_error(parser: ArgumentParser, parsers: list[ArgumentParser], message
     elif found := _UNKNOWN_OPTION.match(message):
         actions = (action for each in parsers for action in each._actions if action.help != SUPPRESS)
         flags = {flag.lstrip("-") for action in actions for flag in action.option_strings if flag.startswith("--")}
-        hint = suggest(found[1].lstrip("-"), flags).replace("mean ", "mean --")
+        hint = suggest(found[1].lstrip("-"), flags, "--")
     type(parser).error(parser, escape_controls(f"{message}.{hint}" if hint else message))
