@@ -8,7 +8,7 @@ from django.core.exceptions import ValidationError
 from scheduler.admin.fields import YamlField, build_line_error
 from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.file_errors import InputProblem
-from scheduler.manifests.reading import DUPLICATE_KEY, Reader
+from scheduler.manifests.reading import Reader
 from scheduler.manifests.sources import Source
 from scheduler.services.apply import LIMITS, MISPLACED_CONFIGURATION, check_objects
 
@@ -29,6 +29,7 @@ class Paste:
     errors: list[str] = field(default_factory=list)
     is_imported: bool = False  # the import's reader has normalised the objects
     lines: dict[str, int] = field(default_factory=dict)  # of the `errors`
+    has_duplicate_key: bool = False
 
     def build_error(self) -> ValidationError:
         return ValidationError([build_line_error(text, self.lines.get(text, 0)) for text in self.errors])
@@ -63,7 +64,7 @@ def read_changed_object(text: str, kube_version: str) -> Paste:
     paste = _import_text(text, kube_version)
     if len(paste.manifests) > 1:
         raise ValidationError("Enter exactly one object. To apply several, paste them into an Add form.")
-    if not paste.manifests or any(DUPLICATE_KEY in warning for warning in paste.warnings):
+    if not paste.manifests or paste.has_duplicate_key:
         raise refusal or (paste.build_error() if paste.errors else ValidationError(paste.warnings))
     return Paste(paste.manifests, paste.warnings)
 
@@ -85,7 +86,9 @@ def _import_text(text: str, kube_version: str, keeps_lone_custom_resources: bool
     entries = sorted(unchecked if errors else reader.entries.values(), key=lambda entry: entry.order)
     if not entries:
         return Paste([], errors=["There is no object to add.", *warnings])
-    return Paste([entry.manifest for entry in entries], warnings, errors, is_imported=True, lines=lines)
+    has_duplicate_key = any(notice.code == "duplicate-key" for notice in reader.warnings.notices())
+    manifests = [entry.manifest for entry in entries]
+    return Paste(manifests, warnings, errors, is_imported=True, lines=lines, has_duplicate_key=has_duplicate_key)
 
 
 def _format_problem(problem: InputProblem) -> str:
