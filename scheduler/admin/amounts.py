@@ -21,8 +21,13 @@ def format_parsed_quantity(resource: str, text: str) -> str:
         units = f"{quantity.value(text):,}"
     except Invalid:
         return NOT_ONE
+    return f"{units} bytes" if is_size(resource) else units
+
+
+def is_size(resource: str) -> bool:
+    """Return whether a resource, or its name in a quota, is counted in bytes."""
     name = resource.removeprefix("requests.").removeprefix("limits.")
-    return f"{units} bytes" if name == "storage" or is_bytes(name) else units
+    return name == "storage" or is_bytes(name)
 
 
 def _decimal(milli: int) -> str:

@@ -13,7 +13,7 @@ from django.http import QueryDict
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
-from scheduler.admin.amounts import NEGATIVE, NOT_ONE, format_parsed_quantity
+from scheduler.admin.amounts import NEGATIVE, NOT_ONE, format_parsed_quantity, is_size
 
 Row = dict[str, str]
 WAS = "was"  # hidden input in each row: its index in the original list
@@ -116,14 +116,14 @@ class RowsWidget(forms.Widget):
             "text": text,
             "label": label,
             "choices": choices if column.choices else (),
-            "parsed": parsed if parsed in (NOT_ONE, NEGATIVE) or _is_millibytes(text, parsed) else "",
+            "parsed": parsed if parsed in (NOT_ONE, NEGATIVE) or _is_millibytes(resource, text) else "",
             "is_malformed": parsed == NOT_ONE,
         }
 
 
-def _is_millibytes(text: str, parsed: str) -> bool:
-    """Return whether a size such as `256m` is valid, but almost certainly meant as `256Mi`."""
-    return text.endswith("m") and parsed.endswith(" bytes")
+def _is_millibytes(resource: str, text: str) -> bool:
+    """Return whether a size such as `256m` is almost certainly meant as `256Mi`."""
+    return text.endswith("m") and is_size(resource)
 
 
 class RowsField(forms.Field):

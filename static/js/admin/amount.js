@@ -2,10 +2,10 @@
 const QUANTITY = /^([+-]?)(\d+\.?\d*|\.\d*)(Ki|Mi|Gi|Ti|Pi|Ei|[numkMGTPE]|[eE][+-]?\d+)?$/;
 const BINARY = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 const DECIMAL = { n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 };
-const BYTES = ['memory', 'ephemeral-storage', 'storage'];
 const MOST = 2n ** 63n - 1n; // the API server counts no further
 export const NEGATIVE = 'less than 0';
 export const NOT_ONE = 'not a quantity';
+export const isSize = (resource) => /^((requests|limits)\.)?(memory$|(ephemeral-)?storage$|hugepages-)/.test(resource);
 
 export function parsedAmount(resource, text) {
   const match = QUANTITY.exec(text);
@@ -13,8 +13,7 @@ export function parsedAmount(resource, text) {
   if (match[1] === '-' && scaled(match, 10n ** 9n)) return NEGATIVE;
   if (resource === 'cpu') return `${decimal(scaled(match, 1000n))} CPU`;
   const units = grouped(scaled(match, 1n));
-  const name = resource.replace(/^(requests|limits)\./, '');
-  return BYTES.includes(name) || name.startsWith('hugepages-') ? `${units} bytes` : units;
+  return isSize(resource) ? `${units} bytes` : units;
 }
 
 // How two quantities compare: below 0, 0 or above 0; null where one of them is none.

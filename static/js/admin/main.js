@@ -1,5 +1,5 @@
 // Forms of the admin site: rows that come and go, amounts read aloud, rows and YAML kept in step by the server.
-import { NEGATIVE, NOT_ONE, parsedAmount } from './amount.js';
+import { isSize, NEGATIVE, NOT_ONE, parsedAmount } from './amount.js';
 import { startHints } from './hints.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
@@ -19,7 +19,7 @@ const tellAmount = (row) => {
     const text = input.value.trim();
     const told = text ? parsedAmount(amountOf(input), text) : '';
     const output = input.parentElement.querySelector('[data-parsed]');
-    const isMistaken = told === NOT_ONE || told === NEGATIVE || (text.endsWith('m') && told.endsWith(' bytes'));
+    const isMistaken = told === NOT_ONE || told === NEGATIVE || (text.endsWith('m') && isSize(amountOf(input)));
     output.textContent = isMistaken ? `= ${told}` : '';
     output.toggleAttribute('data-fault', told === NOT_ONE);
   }
