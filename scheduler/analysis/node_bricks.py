@@ -29,6 +29,7 @@ MAX_CARDS = 48
 """Three columns of 16 cards fill a screen. A larger cluster has a gauge for each node, and needs no bricks."""
 MAX_GROWTH = 2
 """A picture keeps its layout until added nodes bring it to so many times that layout's limit."""
+STATE_FLAGS = ("NotReady", "cordoned", "starting")
 
 _GENERATED_SUFFIX = re.compile(r"-[bcdfghjklmnpqrstvwxz2-9]{8,10}$")  # of a Deployment that the dump lacks
 _STATE_TAINTS = {
@@ -128,6 +129,11 @@ class PictureNode(Struct, frozen=True, cache_hash=True, omit_defaults=True):
     @property
     def bar(self) -> Load:
         return self.other or self.cpu
+
+    @property
+    def state_flags(self) -> tuple[str, ...]:
+        """Its flags, without those that sum up its taints."""
+        return tuple(flag for flag in self.flags if flag in STATE_FLAGS)
 
     @property
     def is_down(self) -> bool:

@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from scheduler.analysis.node_bricks import (
+    STATE_FLAGS,
     Load,
     NodeState,
     PictureNode,
@@ -17,12 +18,11 @@ _STATES: dict[TileState, NodeState] = {
     "removed": "removed",
     "added": "added",
 }
-_FLAGS = ("NotReady", "cordoned", "starting")
 
 
 def apply_tile(node: PictureNode, tile: NodeTile) -> PictureNode:
     """Return the node with the tile's state and note."""
-    note = "" if tile.note in _FLAGS else tile.note
+    note = "" if tile.note in STATE_FLAGS else tile.note
     return replace(node, state=_STATES.get(tile.state, ""), note=note)
 
 
@@ -36,7 +36,7 @@ def convert_tile(tile: NodeTile) -> PictureNode:
         cpu=Load(tile.cpu, 100),
         memory=Load(tile.memory, 100),
         pods=Load(tile.pods + tile.node_bound_pods),
-        flags=(flag,) if flag in _FLAGS else (),
+        flags=(flag,) if flag in STATE_FLAGS else (),
         detail=tile.detail,
         is_sized=False,
     )

@@ -108,7 +108,7 @@ def _present_node(info: NodeInfo, drawn: PictureNode, start: RunStart) -> NodeRo
         "name": drawn.name,
         "zone": drawn.zone,
         "facts": gpus + [text for name, text in drawn.facts if name not in ("zone", "type", "pool")],
-        "flags": [flag for flag in drawn.flags if "taint" not in flag],
+        "flags": list(drawn.state_flags),
         "taints": list(drawn.taints),
         "bar": assemble_bar(info, pods, start.resources, list(start.scale)),
     }

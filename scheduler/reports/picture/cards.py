@@ -161,8 +161,8 @@ def _find_free_space(track: Track, card: NodeCard, style: WallStyle) -> Block:
 def _list_flags(card: NodeCard, style: WallStyle) -> list[str]:
     """The state word says that a node is not ready. Taints are here if neither facts nor lines have them."""
     node = card.node
-    flags = [flag for flag in node.flags if flag != "NotReady" or node.state not in STATE_WORDS]
-    flags = [flag for flag in flags if "taint" not in flag and flag != node.note]
+    flags = [flag for flag in node.state_flags if flag != "NotReady" or node.state not in STATE_WORDS]
+    flags = [flag for flag in flags if flag != node.note]
     return [*flags, *node.taints] if style.is_row and not card.taint_lines else flags
 
 

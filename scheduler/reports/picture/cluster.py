@@ -137,7 +137,7 @@ def _choose_facts(node: PictureNode, above: PictureNode | None, is_oversize: boo
         facts.append(describe_size(node))
     facts += [text for name, text in node.facts if name not in _OMITTED_FACTS]
     warnings = ["not to scale"] if is_oversize else []
-    if not (has_taints and node.taints) and any("taint" in flag for flag in node.flags):
+    if not (has_taints and node.taints) and node.flags != node.state_flags:
         warnings.append("tainted")
     ordered = warnings + facts if node.gpus.allocatable else facts + warnings  # GPUs leave little room
     return " · ".join(filter(None, ordered))

@@ -78,7 +78,7 @@ def describe_node(node: PictureNode) -> str:
         facts.append(node.state)
     if node.is_leaving:
         facts.append(WOULD_BE_REMOVED)
-    facts += [flag for flag in node.flags if not (node.taints and "taint" in flag)]
+    facts += node.state_flags if node.taints else node.flags
     facts += [f"taint {taint}" for taint in node.taints]
     if node.state not in ("lost", "removed"):
         facts += [count(node.pods.requested, "pod"), f"cpu {node.cpu.percent}%", f"memory {node.memory.percent}%"]
