@@ -26,7 +26,7 @@ export function watchNavigation() {
   document.addEventListener('click', ({ target, ctrlKey, metaKey, shiftKey, altKey }) => {
     const link = target instanceof Element && target.closest('.rail a');
     if (!(link instanceof HTMLAnchorElement) || ctrlKey || metaKey || shiftKey || altKey) return;
-    scheduleNotice(`Loading ${link.textContent?.replace(/\d.*/s, '').trim()}…`); // without its count of problems
+    scheduleNotice(`Loading ${link.dataset.label}…`);
   });
   document.addEventListener('keydown', ({ key }) => key === 'Escape' && scheduleNotice(''));
   addEventListener('pagehide', () => scheduleNotice(''));
