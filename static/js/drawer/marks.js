@@ -27,11 +27,11 @@ const listFacts = () =>
   );
 
 /** Return a fact's text without ages, which change by themselves. @param {Element} fact */
-const readFact = (fact) =>
-  (fact.textContent ?? '').replace(/\b(\d+[ydhms])+ ago\b|\bAge:?\s+\w+|^\s*(\d+[ydhm])*\d+[ydhs]\s*$/g, '').replace(
-    /\s+/g,
-    ' ',
-  ).trim();
+function readFact(fact) {
+  const copy = /** @type {Element} */ (fact.cloneNode(true));
+  for (const time of copy.querySelectorAll('time')) time.remove();
+  return (copy.textContent ?? '').replace(/\s+/g, ' ').trim();
+}
 
 export const readFacts = () => listFacts().map(readFact);
 
