@@ -35,6 +35,8 @@ def mark(widget: Any, fault: ValidationError) -> None:
     """Attach a field's validation error to the widget row that caused it."""
     if isinstance(widget, RowsWidget) and fault.params and "row" in fault.params:
         widget.faults.setdefault(fault.params["row"], []).append(str(fault.message) % fault.params)
+        if invalid := fault.params.get("fault"):
+            _blame_cell(widget, fault.params["row"], invalid)
 
 
 def mark_path(widget: Any, rows: Any, place: Path, fault: Invalid) -> str:
@@ -49,7 +51,13 @@ def mark_path(widget: Any, rows: Any, place: Path, fault: Invalid) -> str:
     if (at := _row_of(rows, rest, fault.message)) is None:
         return text
     widget.faults.setdefault(at, []).append(text)
+    _blame_cell(widget, at, fault)
     return f"Row {at + 1}: {text}"
+
+
+def _blame_cell(widget: RowsWidget, row: int, fault: Invalid) -> None:
+    quoted = _QUOTED.search(fault.message)
+    widget.culprits.setdefault(row, (quoted[1] if quoted else "", name_last_field(fault.path)))
 
 
 def _row_of(rows: Sequence[Row], rest: str, message: str) -> int | None:

@@ -31,7 +31,7 @@ def build_nodes(rows: Rows, is_classic: bool) -> list[Manifest]:
             for zone in zones:
                 nodes.append(build_starter_node(f"node-{len(nodes) + 1}", size, zone, is_classic))
         except Invalid as error:
-            raise build_row_error(index, f"Row {index + 1}: {locate_fault(error)}") from None
+            raise build_row_error(index, f"Row {index + 1}: {locate_fault(error)}", error) from None
     return nodes
 
 

@@ -14,6 +14,7 @@ from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
 from scheduler.admin.amounts import NEGATIVE, NOT_ONE, format_parsed_quantity, is_size
+from scheduler.engine.errors import Invalid
 
 Row = dict[str, str]
 WAS = "was"  # hidden input in each row: its index in the original list
@@ -49,11 +50,12 @@ class RowsWidget(forms.Widget):
         super().__init__()
         self.columns, self.noun = tuple(columns), noun
         self.faults: dict[int, list[str]] = {}
+        self.culprits: dict[int, tuple[str, str]] = {}  # by row, the value and the field that a fault is about
 
     def __deepcopy__(self, memo: dict[int, Any]) -> "RowsWidget":
         """Copy the widget with no row errors, so that forms do not share them."""
         made: RowsWidget = super().__deepcopy__(memo)
-        made.faults = {}
+        made.faults, made.culprits = {}, {}
         return made
 
     def value_from_datadict(self, data: Mapping[str, Any], files: Any, name: str) -> Rows | None:
@@ -102,6 +104,11 @@ class RowsWidget(forms.Widget):
         blamed = [cell for cell in cells if cell["is_malformed"] or cell["parsed"] == NEGATIVE] or cells
         for cell in blamed:
             cell["is_invalid"] = bool(self.faults.get(place))
+        if place in self.culprits:
+            value, field = self.culprits[place]
+            by_value = [cell for cell in blamed if value and cell["text"] == value]
+            for cell in by_value or [cell for cell in blamed if cell["column"].name == field]:
+                cell["is_culprit"] = True
         return {"cells": cells, "was": row.get(WAS, ""), "was_name": f"{name}-{WAS}", "faults": self.faults.get(place)}
 
     def _cell(self, name: str, place: int, column: Column, row: Row) -> dict[str, Any]:
@@ -153,9 +160,9 @@ class RowsField(forms.Field):
         raise NotImplementedError
 
 
-def build_row_error(row: int, message: str) -> ValidationError:
+def build_row_error(row: int, message: str, fault: Invalid | None = None) -> ValidationError:
     """Return a `ValidationError` for one row. Percent signs are escaped because Django interpolates the message."""
-    return ValidationError(message.replace("%", "%%"), code="row", params={"row": row})
+    return ValidationError(message.replace("%", "%%"), code="row", params={"row": row, "fault": fault})
 
 
 def _listed(data: Any, name: str) -> Sequence[str]:

@@ -105,9 +105,8 @@ content.addEventListener('keydown', (event) => {
 
 // Of a row in which something is wrong the cell that its complaint quotes, or names.
 const meant = (form) => {
-  const told = [...(form?.querySelectorAll('[data-panel=rows] .errorlist') ?? [])].map((one) => one.textContent).join(' ');
   const cells = [...(form?.querySelectorAll('[data-row][data-fault] [aria-invalid=true]') ?? [])].filter((one) => one.offsetWidth);
-  return cells.find((one) => one.value && told.includes(`"${one.value}"`)) ?? cells.find((one) => told.includes(` ${one.name.split('-').pop()}:`)) ?? cells[0];
+  return cells.find((one) => one.closest('[data-culprit]')) ?? cells[0];
 };
 
 start();

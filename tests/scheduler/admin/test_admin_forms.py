@@ -1,5 +1,7 @@
 """Forms of the admin site: rows and YAML say the same, what is unknown stays, and nobody's edit is lost."""
 
+import re
+
 import pytest
 
 from scheduler.models import Event, KubeObject, Node, Pod
@@ -178,3 +180,16 @@ def test_what_was_wrong_in_one_form_is_not_told_in_the_next(cluster, admin_clien
     assert "containers" in errors(wrong)
     assert "data-row data-fault" in wrong.content.decode()
     assert "data-row data-fault" not in admin_client.get(page(Pod, "change", pod.pk)).content.decode()
+
+
+@pytest.mark.parametrize(
+    ("rows", "cell"),
+    [
+        ({"labels": [("team", "not a value")]}, "labels-value"),
+        ({"taints": [("team", "db", "Never")]}, "taints-effect"),
+        ({"taints": [("", "db", "NoSchedule")]}, "taints-key"),
+    ],
+)
+def test_the_cell_that_an_error_is_about_is_marked(cluster, admin_client, rows, cell):
+    html = save(admin_client, Node.objects.get(cluster=cluster), **rows).content.decode()
+    assert re.findall(r'data-culprit><\w+[^>]* name="([^"]+)"', html) == [cell]
