@@ -16,6 +16,7 @@ from scheduler.services.changed_fields import list_changed_fields, make_plain
 from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.edit_wording import (
     CHANGE_PROFILES,
+    PAST_TENSES,
     EditsKey,
     MainChange,
     describe_edit,
@@ -31,22 +32,6 @@ from scheduler.services.update_summaries import CommandTitle, summarize_update
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.tense import Tense
-
-_SETTINGS = {
-    "Cancel scenario": "Cancelled scenario",
-    "Change profiles": "Changed profiles",
-    "Change settings": "Changed settings",
-    "Disable controllers": "Disabled controllers",
-    "Enable controllers": "Enabled controllers",
-    "Keep the settings": "Kept the settings",
-    "Load scenario": "Loaded scenario",
-    "Retry": "Retried",
-    "Run until settled": "Ran until settled",
-    "Use keyed draws": "Used keyed draws",
-    "Use my own scheduler": "Used your own scheduler",
-    "Use Podium's scheduler": "Used Podium's scheduler",
-}
-
 
 _titles: LRUCache[EditsKey, CommandTitle] = LRUCache(2_000)
 
@@ -105,7 +90,7 @@ def _name_settings(cluster: Cluster, row: Edit, events: QuerySet[Event], tried: 
         return f"Let {_quote(tie['node'])} win a tie"
     change = describe_edit(cluster, row)
     subject = _quote(change.subject) if is_scenario or "/" in change.subject else change.subject
-    return f"{_SETTINGS.get(change.action, 'Made an edit')} {subject}".strip()
+    return f"{PAST_TENSES.get(change.action, 'Made an edit')} {subject}".strip()
 
 
 def _name_scoring(cluster: Cluster, row: Edit) -> str:

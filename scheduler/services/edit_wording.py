@@ -27,6 +27,24 @@ from scheduler.store.cache import LRUCache
 
 CHANGE_PROFILES = "Change profiles"
 KEEP_SETTINGS, RETRY = "Keep the settings", "Retry"
+_LOAD, _CANCEL, _SETTLE = "Load scenario", "Cancel scenario", "Run until settled"
+_CHANGE_SETTINGS, _ENABLE, _DISABLE = "Change settings", "Enable controllers", "Disable controllers"
+_USE_DRAWS, _USE_OWN, _USE_PODIUM = "Use keyed draws", "Use my own scheduler", "Use Podium's scheduler"
+PAST_TENSES = {
+    _CANCEL: "Cancelled scenario",
+    CHANGE_PROFILES: "Changed profiles",
+    _CHANGE_SETTINGS: "Changed settings",
+    _DISABLE: "Disabled controllers",
+    _ENABLE: "Enabled controllers",
+    KEEP_SETTINGS: "Kept the settings",
+    _LOAD: "Loaded scenario",
+    RETRY: "Retried",
+    _SETTLE: "Ran until settled",
+    _USE_DRAWS: "Used keyed draws",
+    _USE_OWN: "Used your own scheduler",
+    _USE_PODIUM: "Used Podium's scheduler",
+}
+"""The past tense of each action that changes no object."""
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
 _COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
 _CORDON, _SCALE = "Cordon", "Scale from "
@@ -95,7 +113,7 @@ def describe_edit(cluster: Cluster, row: Edit) -> Change:
         return change._replace(action=title, subject="", cordons=change.cordons or row.is_drain)
     if row.is_drain:
         return change._replace(action="Drain", cordons=True)
-    return Change("Run until settled") if row.outcome and not change.keys else change
+    return Change(_SETTLE) if row.outcome and not change.keys else change
 
 
 def describe_command(cluster: Cluster, rows: Sequence[Edit]) -> Change:
@@ -215,7 +233,7 @@ def describe_settings(rows: QuerySet[Event]) -> Change:
     if row.kind == "TieWinnerChosen":
         return Change(f"Let {row.payload['node']} win", row.payload["pod"])
     if row.kind != "ProfileChanged":
-        return Change("Load scenario", row.payload["name"]) if "name" in row.payload else Change("Cancel scenario")
+        return Change(_LOAD, row.payload["name"]) if "name" in row.payload else Change(_CANCEL)
     return describe_configuration_change(row)
 
 
@@ -229,12 +247,12 @@ def describe_configuration_change(row: Event) -> Change:
     )
     new = row.payload.get("settings") or old
     if changed_paths(old, new) == ["controllers"]:
-        return Change("Enable controllers" if new.get("controllers") else "Disable controllers")
+        return Change(_ENABLE if new.get("controllers") else _DISABLE)
     if changed_paths(old, new) == ["own_schedulers"]:
-        return Change("Use my own scheduler" if new.get("own_schedulers") else "Use Podium's scheduler")
+        return Change(_USE_OWN if new.get("own_schedulers") else _USE_PODIUM)
     if changed_paths(old, new) == ["keyed_draws"] and new.get("keyed_draws"):
-        return Change("Use keyed draws")
-    return Change("Change settings" if old != new else KEEP_SETTINGS)
+        return Change(_USE_DRAWS)
+    return Change(_CHANGE_SETTINGS if old != new else KEEP_SETTINGS)
 
 
 def _list_earlier(row: Event, events: QuerySet[Event]) -> Iterator[Event]:
