@@ -234,8 +234,8 @@ def test_full_disk_is_told_and_leaves_nothing(browser, monkeypatch, place):
     job, _ = post(browser, file=a_file())
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "Import failed. Nothing was saved." in text
-    assert ">Cannot write temporary data: No space left on device.<" in text
+    assert "Import failed.<" in text
+    assert ">Cannot write temporary data: No space left on device. Nothing was stored.<" in text
     assert not Cluster.objects.exists()
 
 

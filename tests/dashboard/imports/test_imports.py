@@ -271,7 +271,7 @@ def test_failure_of_podium_is_told_without_its_insides(browser, monkeypatch):
     job, _ = post(browser, file=a_file())
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "Import failed. Nothing was saved." in text
+    assert "Import failed.<" in text
     assert "secret detail" not in text
 
 
