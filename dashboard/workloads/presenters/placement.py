@@ -78,24 +78,24 @@ def _find_excluded(state: SimulationState, workload: WorkloadSummary) -> set[str
 
 def _describe_pods(workload: WorkloadSummary, pods: Counter[str]) -> str:
     if "pod" not in pods:
-        return ", ".join(f"{number:,} {noun.removesuffix(' pod')}" for noun, number in sorted(pods.items()))
+        return ", ".join(f"{number:,} {version}" for version, number in sorted(pods.items()))
     if workload.key[0] in ("DaemonSet", "Job", "CronJob"):
         return f"{pods.total():,} of its pods"
     return count(pods.total(), "replica")
 
 
 def _count_versions(workload: WorkloadSummary) -> defaultdict[str, Counter[str]]:
-    """Count each node's pods as "old pod" and "updated pod" during a rollout, and otherwise as "pod"."""
+    """Count each node's pods as "old" and "updated" during a rollout, and otherwise as "pod"."""
     ownership = Ownership()
     for key, member in workload.members.items():
         ownership.put(key, member)
     current = set(filter(None, map(ownership.find_version, workload.members)))
     is_known = bool(current) and all(map(read_version, workload.pods))
     old = {pod.key for pod in workload.pods if is_known and read_version(pod) not in current}
-    other_noun = "updated pod" if old else "pod"
+    other = "updated" if old else "pod"
     counts = defaultdict[str, Counter[str]](Counter)
     for pod in workload.pods:
-        counts[pod.node_name]["old pod" if pod.key in old else other_noun] += 1
+        counts[pod.node_name]["old" if pod.key in old else other] += 1
     return counts
 
 
