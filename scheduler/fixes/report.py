@@ -22,7 +22,7 @@ from scheduler.fixes.fewer_replicas import FEWER_REPLICAS
 from scheduler.fixes.manifest_editor import Lookup, ManifestEditor
 from scheduler.fixes.priority import RAISE_PRIORITY
 from scheduler.fixes.ranking import ORDER, cost
-from scheduler.fixes.risk_levels import ClientRisk, Drawback, Level, deletes_data, list_drawbacks, loses_data
+from scheduler.fixes.risk_levels import Level, deletes_data, is_summarized, list_drawbacks, loses_data
 from scheduler.fixes.scaling_trial import describe_added
 from scheduler.fixes.search import Tried, is_recovery
 from scheduler.fixes.trial import Moved, Result
@@ -87,7 +87,7 @@ def _summarize_fix(tried: Tried) -> str:
     if moved := [victim for victim in result.preempted if victim.after]:
         destination = f" to `{moved[0].after}`" if len(moved) == 1 else ""
         costs.insert(0, f"Moves {list_some((f'`{victim.pod}`' for victim in moved), 2)}{destination}.")
-    costs += [risk.text for risk in tried.risks if isinstance(risk, ClientRisk | Drawback)]
+    costs += [risk.text for risk in tried.risks if is_summarized(risk)]
     return join_sentences(f"{tried.fix.short_title or tried.fix.title}.", result.plan.generator, *dict.fromkeys(costs))
 
 
