@@ -71,7 +71,7 @@ class Remedy:
     A workaround leaves the cause alone or makes something worse, which `drawbacks` say.
     `summary` has the change, its main cost and its drawbacks in one line, or is "" if the title says enough.
     `short_result` has the result in a few words, or is "" if `result` is short already.
-    `abridgement` has a part of the title, and what stands for it in one line.
+    `abridgement` has a title, and what stands for it in one line as long as it is the remedy's.
     A recovery needs a failed node to come back. A short answer leaves out an extra, and commands that delete data.
     """
 
@@ -120,7 +120,8 @@ class Remedy:
         """The title for one line. One that the cause gave it stays whole, because it may have a condition."""
         if self.fix and self.fix.short_title and self.fix.title == self.title:
             return self.fix.short_title
-        return self.title.replace(*self.abridgement)
+        whole, short = self.abridgement
+        return short if whole == self.title else self.title
 
     @property
     def changed_fields(self) -> str:
@@ -133,7 +134,8 @@ class Remedy:
             return self
         risk = "medium" if self.risk == "low" else self.risk
         drawbacks = (*self.drawbacks, *texts)
-        return replace(self, risk=risk, risks=(*self.risks, *texts), drawbacks=drawbacks, is_workaround=True)
+        changed = replace(self, risk=risk, risks=(*self.risks, *texts), drawbacks=drawbacks, is_workaround=True)
+        return replace(changed, summary=join_sentences(self.summary, *texts)) if self.summary else changed
 
     def as_json(self, context: str = "") -> dict[str, Any]:
         """Return the remedy as JSON data. `context` is the kubeconfig context for its commands."""

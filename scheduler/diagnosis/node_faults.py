@@ -42,10 +42,11 @@ def _join_remedies(remedies: Sequence[Remedy], other_names: str) -> Remedy:
         return first
     if any(command.startswith("kubectl drain") for remedy in remedies for command in remedy.commands):
         return first  # each drain was simulated with the other nodes' room
+    title = f"{first.title}. Likewise for {other_names}"
     return replace(
         first,
-        title=f"{first.title}. Likewise for {other_names}",
-        abridgement=(f"for {other_names}", f"for {count(len(remedies) - 1, 'other node')}"),
+        title=title,
+        abridgement=(title, f"{first.title}. Likewise for {count(len(remedies) - 1, 'other node')}"),
         risks=tuple(dict.fromkeys(risk for remedy in remedies for risk in remedy.risks)),
         commands=tuple(command for remedy in remedies for command in remedy.commands) if is_few else first.commands,
         edits=tuple(edit for remedy in remedies for edit in remedy.edits),
