@@ -1,10 +1,10 @@
 """JSON shapes of `state.json` and of the `news` messages that update it."""
 
-from typing import Any, Literal, NotRequired, TypedDict
+from typing import Literal, NotRequired, TypedDict
 
 from dashboard.board.schemas import ClusterState
 from dashboard.clusters.schemas import Mark
-from dashboard.compat.tile_schemas import ClusterView, Tile
+from dashboard.compat.tile_schemas import ClusterTotals, ClusterView, Tile
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.queue.schemas import Lane
 
@@ -31,20 +31,12 @@ class GroupUpdate(TypedDict):
     tiles: NotRequired[list[Tile]]
 
 
-class MapUpdate(TypedDict):
+class MapUpdate(ClusterTotals):
     """An incremental update to the board's node map. `tiles` holds the full tiles of the nodes that changed.
 
     `verdicts` lists nodes where only the cycle's result changed, as [name, verdict or None, "lead" | "tie" | ""].
     """
 
-    node_count: int
-    pods_bound: int
-    pods_waiting: int
-    cpu: float
-    memory: float
-    extra: float | None
-    extra_name: str
-    largest_free: dict[str, Any]
     groups: list[GroupUpdate]
     tiles: list[Tile]
     verdicts: list[list[str | None]]

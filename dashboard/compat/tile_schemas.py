@@ -30,7 +30,7 @@ class TileGroup(TypedDict):
     tiles: list[Tile]
 
 
-class ClusterView(TypedDict):
+class ClusterTotals(TypedDict):
     node_count: int
     pods_bound: int
     pods_waiting: int
@@ -39,4 +39,7 @@ class ClusterView(TypedDict):
     extra: float | None
     extra_name: str
     largest_free: dict[str, Any]  # {"cpu": "116", "memory": "212Gi", "node": "node-015", "exact": words}
+
+
+class ClusterView(ClusterTotals):
     groups: list[TileGroup]
