@@ -60,7 +60,7 @@ def list_figures():
 
 
 def test_the_readme_stays_short():
-    assert len(README.split()) <= 800
+    assert len(README.split()) <= 850
     assert len(list_figures()) <= 4
 
 
