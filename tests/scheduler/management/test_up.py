@@ -3,6 +3,7 @@
 import io
 import json
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -212,13 +213,29 @@ class Browser:
     def token(self) -> str:
         return next(cookie.value for cookie in self.jar if cookie.name == "csrftoken")
 
-    def command(self, **order) -> dict:
+    def command(self, cluster: str = "demo", **order) -> dict:
         headers = {"Content-Type": "application/json", "X-CSRFToken": self.token}
-        request = urllib.request.Request(f"{self.root}/c/demo/commands/", json.dumps(order).encode(), headers)
+        request = urllib.request.Request(f"{self.root}/c/{cluster}/commands/", json.dumps(order).encode(), headers)
         return json.load(self.opener.open(request, timeout=30))
 
     def cluster(self) -> dict:
         return json.load(self.opener.open(f"{self.root}/c/demo/frame.json", timeout=30))["frame"]["cluster"]
+
+
+def check_the_documented_client_prints_queues_and_scores(browser: Browser) -> None:
+    (code,) = re.findall(r"```python\n(.*?)```", (ROOT / "docs/reference/websocket.md").read_text(), re.DOTALL)
+    command = [sys.executable, "-uc", code.replace("127.0.0.1:8000", browser.root.removeprefix("http://"))]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as client:
+        deadline = threading.Timer(PATIENCE_SECONDS, client.kill)
+        deadline.start()
+        try:
+            assert "'active': 3, 'backoff': 0, 'unschedulable': 0" in client.stdout.readline()
+            browser.command("tour", command="next")
+            assert any("'active': 2" in line for line in client.stdout)
+            assert any(re.match(r"shop/checkout {'node-a1': \d+, ", line) for line in client.stdout)
+        finally:
+            deadline.cancel()
+            client.kill()
 
 
 @pytest.mark.slow
@@ -237,6 +254,7 @@ def test_a_second_up_is_refused_and_the_first_still_steps_through_the_workers_an
     browser.command(command="run", speed=0)
     wait_until(lambda: browser.cluster()["wanted_reason"].startswith("Simulation finished: "), 60)
     assert browser.cluster()["seq"] > stepped["seq"]
+    check_the_documented_client_prints_queues_and_scores(browser)
 
 
 @pytest.mark.slow
