@@ -13,6 +13,7 @@ import yaml
 from django.conf import settings
 from django.core.management import CommandError, call_command
 
+from dashboard.cycles.rows.verdicts import summarize_status
 from scheduler.engine import plugins
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework import Plugin, check_plugin_class
@@ -23,7 +24,7 @@ from scheduler.engine.profile import Profiles
 from scheduler.fixes.candidates import candidates
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.management.commands.newplugin import snake_case
-from tests.engine.builders import a_cycle, a_node, a_pod, with_algorithm
+from tests.engine.builders import a_cycle, a_node, a_pod, verdicts, with_algorithm
 from tests.scheduler.commands import run
 
 GUIDE = settings.BASE_DIR / "docs/develop/plugins.md"
@@ -139,16 +140,30 @@ def test_file_names_are_in_snake_case(name, module):
     assert snake_case(name) == module
 
 
-@pytest.fixture
-def documented(tmp_path, monkeypatch):
-    """The plugin of the guide's example as a reader would copy it, and the example's profile."""
-    (tmp_path / "quiet_nodes.py").write_text(list_python_blocks()[0])
+def register_block(number, tmp_path, monkeypatch):
+    """Register the plugin in one of the guide's blocks, as a reader would copy it."""
+    (tmp_path / "quiet_nodes.py").write_text(list_python_blocks()[number])
     module = module_at(tmp_path / "quiet_nodes.py", "quiet_nodes")
     monkeypatch.setitem(sys.modules, "quiet_nodes", module)
     known = {**plugins.registry(), "QuietNodes": module.QuietNodes}
     monkeypatch.setattr(plugins, "registry", lambda: known)
+    return module.QuietNodes
+
+
+def test_the_documented_filter_rejects_nodes_without_the_label(tmp_path, monkeypatch):
+    assert list(check_plugin_class(register_block(0, tmp_path, monkeypatch))) == []
+    nodes = a_node("library", labels={"quiet": "20"}), a_node("street")
+    cycle = a_cycle(a_pod(), *nodes, profile=with_algorithm("QuietNodes"))
+    assert verdicts(cycle, "QuietNodes") == {"library": "", "street": "node(s) had no quiet label"}
+    assert [summarize_status(status) for status in cycle.trace.first_failures.values()] == ["no quiet label"]
+
+
+@pytest.fixture
+def documented(tmp_path, monkeypatch):
+    """The plugin of the guide's worked example, and the example's profile."""
+    quiet = register_block(1, tmp_path, monkeypatch)
     configuration = yaml.safe_load((settings.BASE_DIR / "docs/examples/quiet-profile.yaml").read_text())
-    return module.QuietNodes, Profiles.from_configuration(configuration).first
+    return quiet, Profiles.from_configuration(configuration).first
 
 
 def list_python_blocks():
@@ -157,7 +172,7 @@ def list_python_blocks():
 
 def test_the_documented_tests_pass(documented, tmp_path):
     assert list(check_plugin_class(documented[0])) == []
-    (tmp_path / "test_quiet_nodes.py").write_text(list_python_blocks()[1])
+    (tmp_path / "test_quiet_nodes.py").write_text(list_python_blocks()[2])
     assert run_tests(tmp_path / "test_quiet_nodes.py") == 3
 
 
