@@ -24,7 +24,8 @@ from scheduler.engine.profile import Profiles
 from scheduler.fixes.candidates import candidates
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.management.commands.newplugin import snake_case
-from tests.engine.builders import a_cycle, a_node, a_pod, verdicts, with_algorithm
+from tests.engine.builders import a_cycle, a_node, a_pod, normalized_scores, verdicts, with_algorithm
+from tests.engine.contract import assert_contract
 from tests.scheduler.commands import run
 
 GUIDE = settings.BASE_DIR / "docs/develop/plugins.md"
@@ -170,10 +171,22 @@ def list_python_blocks():
     return re.findall(r"```python\n(.*?)```", GUIDE.read_text("utf-8"), re.DOTALL)
 
 
-def test_the_documented_tests_pass(documented, tmp_path):
+def test_the_worked_example_filters_scores_and_keeps_the_contract(documented):
+    def build_cycle():
+        return a_cycle(
+            a_pod(cpu="1500m"),
+            a_node("library", labels={"quiet": "20"}),
+            a_node("street", labels={"quiet": "80"}),
+            a_node("unlabelled"),
+            a_node("busy", cpu="2"),
+            a_pod("running", cpu="500m", node="busy"),
+            profile=with_algorithm("QuietNodes", unknownDecibels=40),
+        )
+
     assert list(check_plugin_class(documented[0])) == []
-    (tmp_path / "test_quiet_nodes.py").write_text(list_python_blocks()[2])
-    assert run_tests(tmp_path / "test_quiet_nodes.py") == 3
+    assert verdicts(build_cycle(), "QuietNodes")["busy"] == "node(s) would get too loud"
+    assert normalized_scores(build_cycle(), "QuietNodes") == {"library": 75, "street": 0, "unlabelled": 50}
+    assert_contract(build_cycle(), "QuietNodes")
 
 
 def test_the_documented_command_prints_the_documented_output(documented, capsys, monkeypatch):
