@@ -141,9 +141,9 @@ def test_file_names_are_in_snake_case(name, module):
     assert snake_case(name) == module
 
 
-def register_block(number, tmp_path, monkeypatch):
-    """Register the plugin in one of the guide's blocks, as a reader would copy it."""
-    (tmp_path / "quiet_nodes.py").write_text(list_python_blocks()[number])
+def register_source(source, tmp_path, monkeypatch):
+    """Register a plugin of the guide, as a reader would copy it."""
+    (tmp_path / "quiet_nodes.py").write_text(source)
     module = module_at(tmp_path / "quiet_nodes.py", "quiet_nodes")
     monkeypatch.setitem(sys.modules, "quiet_nodes", module)
     known = {**plugins.registry(), "QuietNodes": module.QuietNodes}
@@ -152,7 +152,7 @@ def register_block(number, tmp_path, monkeypatch):
 
 
 def test_the_documented_filter_rejects_nodes_without_the_label(tmp_path, monkeypatch):
-    assert list(check_plugin_class(register_block(0, tmp_path, monkeypatch))) == []
+    assert list(check_plugin_class(register_source(list_python_blocks()[0], tmp_path, monkeypatch))) == []
     nodes = a_node("library", labels={"quiet": "20"}), a_node("street")
     cycle = a_cycle(a_pod(), *nodes, profile=with_algorithm("QuietNodes"))
     assert verdicts(cycle, "QuietNodes") == {"library": "", "street": "node(s) had no quiet label"}
@@ -162,7 +162,7 @@ def test_the_documented_filter_rejects_nodes_without_the_label(tmp_path, monkeyp
 @pytest.fixture
 def documented(tmp_path, monkeypatch):
     """The plugin of the guide's worked example, and the example's profile."""
-    quiet = register_block(1, tmp_path, monkeypatch)
+    quiet = register_source((settings.BASE_DIR / "docs/examples/quiet_nodes.py").read_text(), tmp_path, monkeypatch)
     configuration = yaml.safe_load((settings.BASE_DIR / "docs/examples/quiet-profile.yaml").read_text())
     return quiet, Profiles.from_configuration(configuration).first
 
