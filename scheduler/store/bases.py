@@ -1,4 +1,7 @@
-"""Keeps states that never change, so that a past state is a copy and a short replay instead of a decoded checkpoint."""
+"""Keeps states that never change, so that a past state is a copy and a short replay instead of a decoded checkpoint.
+
+A state is used only if it lies on the replay path and the log was not pruned since, so no process has to tell another.
+"""
 
 import threading
 from dataclasses import dataclass

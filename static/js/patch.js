@@ -1,6 +1,6 @@
 // @ts-check
 // Applies the difference between two versions of the server's HTML to the page. Nodes stay where the server still has
-// them, and with them what was typed, focused, scrolled or added by a script.
+// them, and with them what was typed, focused, scrolled or added by a script. `data-scripted` parts are skipped.
 const OWN_ATTRIBUTES = ['data-swap', 'data-key']; // see swap.js
 
 /** @param {Node} node */

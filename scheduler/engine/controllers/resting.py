@@ -1,4 +1,7 @@
-"""Remembers the workloads whose reconcile did nothing, so that controllers that start can leave them alone."""
+"""Remembers the workloads whose reconcile did nothing, so that controllers that start can leave them alone.
+
+Such a workload still gets its `Reconciled` event, so the log does not depend on this cache.
+"""
 
 from __future__ import annotations
 
