@@ -62,9 +62,7 @@ def read_case(name: str, text: str, slug: str = "", *, strict: bool = True) -> L
     if errors or head is None:
         raise CaseError(errors)
     lesson = Lesson(slug, 0, head, [item.value for item in items[1:]], compute_digest(text))
-    if found := [
-        InputProblem(name, items[0].line(path), message, path=path) for path, message in _validate_lesson(lesson)
-    ]:
+    if found := [_locate_error(items[0], path, message) for path, message in _validate_lesson(lesson)]:
         raise CaseError(found)
     return lesson
 
@@ -84,47 +82,41 @@ def _find_line(name: str, text: str, path: str) -> int:
     return next(iter(read_yaml(name, text, LIMITS))).line(path)
 
 
+def _locate_error(item: Item, path: str, message: str, name: str = "") -> InputProblem:
+    return InputProblem(item.file, item.line(path), message, name, path)
+
+
 def _parse_head(item: Item, errors: list[InputProblem]) -> Head | None:
     if not isinstance(item.value, dict) or item.value.get("kind") != "Lesson":
         message = "the first document is not a lesson, expected apiVersion: podium.dev/v1 with kind: Lesson"
-        errors.append(InputProblem(item.file, item.line(""), message))
+        errors.append(_locate_error(item, "", message))
         return None
     try:
         head = msgspec.convert(item.value, Head)
     except msgspec.ValidationError as error:
         message, _, path = str(error).partition(" - at `$")
         field = path.rstrip("`").removeprefix(".")
-        errors.append(
-            InputProblem(item.file, item.line(field), f"{field}: {message}" if field else message, path=field)
-        )
+        errors.append(_locate_error(item, field, f"{field}: {message}" if field else message))
         return None
     for field, limit in AS_TEXT.items():
         length = len(getattr(head, field).strip())
         if not 0 < length <= limit:
-            errors.append(
-                InputProblem(
-                    item.file, item.line(field), f"{field}: has {length} characters, expected 1 to {limit}", path=field
-                )
-            )
+            errors.append(_locate_error(item, field, f"{field}: has {length} characters, expected 1 to {limit}"))
     return head
 
 
 def _find_object_errors(item: Item) -> Iterator[InputProblem]:
     value = item.value
     if not isinstance(value, dict):
-        yield InputProblem(item.file, item.line(""), f"expected a Kubernetes object, got {type_name(value)}")
+        yield _locate_error(item, "", f"expected a Kubernetes object, got {type_name(value)}")
         return
     metadata, kind = value.get("metadata"), value.get("kind")
     if not isinstance(kind, str) or not isinstance(metadata, dict) or not isinstance(metadata.get("name"), str):
-        yield InputProblem(
-            item.file, item.line(""), "not a Kubernetes object, expected apiVersion, kind and metadata.name"
-        )
+        yield _locate_error(item, "", "not a Kubernetes object, expected apiVersion, kind and metadata.name")
         return
     known = kind_of(str(value.get("apiVersion") or ""), kind)
     for one in validate_manifest(known, value):
-        yield InputProblem(
-            item.file, item.line(one.path), format_validation_error(one), _format_object_name(value), one.path
-        )
+        yield _locate_error(item, one.path, format_validation_error(one), _format_object_name(value))
 
 
 def _find_field_errors(items: list[Item]) -> Iterator[InputProblem]:
@@ -135,14 +127,9 @@ def _find_field_errors(items: list[Item]) -> Iterator[InputProblem]:
     ]:
         if isinstance(manifest, dict):
             for one in refused_fields(copy_without_nulls(manifest)):
+                message = f"{path}: {one}" if path else format_validation_error(one)
                 place = f"{path}.{one.path}".removeprefix(".")
-                yield InputProblem(
-                    item.file,
-                    item.line(place),
-                    f"{path}: {one}" if path else format_validation_error(one),
-                    _format_object_name(manifest),
-                    place,
-                )
+                yield _locate_error(item, place, message, _format_object_name(manifest))
 
 
 def _iterate_embedded_manifests(head: Item) -> Iterator[tuple[Item, str, Any]]:
