@@ -110,7 +110,7 @@ function answers(event) {
   const head = ['plugin', 'queueing hint', 'because', 'event'].map((text) => h('th', { scope: 'col' }, text));
   const table = h(
     'table',
-    { class: 'data-table' },
+    { class: 'data-table stacked-table' },
     h('caption', { class: 'vh' }, `Queueing hints for: ${event.what}`),
     h('thead', {}, h('tr', {}, ...head)),
     h('tbody', {}, ...rows),
