@@ -68,6 +68,7 @@ class PodLives:
         self.by_name: dict[str, list[PodLife]] = {}
         self.failed: set[ObjectKey] = set()  # pods and Jobs, whose later deletion would hide that
         self.requeued: set[str] = set()  # the pods that leave Unschedulable or their gate
+        self._updated: dict[str, Pod] = {}  # waiting pods that were edited, but have no life yet
 
     def observe(self, event: Event) -> None:
         match change := event.happening:
@@ -76,10 +77,8 @@ class PodLives:
             case CycleFinished() if change.decision["outcome"] == "bound":
                 for life in self.track(change.pod)[-1:]:
                     life.node, life.bound_us = change.decision["node"], event.at_us
-            case ObjectUpdated(object_kind="Pod") if node := change.manifest["spec"].get("nodeName"):
-                for life in self.track("/".join(key_of("Pod", change.manifest)[1:]))[-1:]:
-                    if not life.node:  # a fix binds the pods that it moves
-                        life.node, life.bound_us = node, event.at_us
+            case ObjectUpdated(object_kind="Pod"):
+                self._note_update(change, event)
             case ObjectDeleted(object_kind="Pod"):
                 self._note_deletion(change, _Deletion(change.cause, change.by, event.at_us, event.seq))
             case ObjectPatched(object_kind="Pod") if termination := read_termination(change.patch):
@@ -99,7 +98,7 @@ class PodLives:
     def track(self, name: str) -> list[PodLife]:
         """Return the lives of this name. A pod that was ending before the run has none."""
         if name not in self.by_name:
-            pod = self._source.pod(name)
+            pod = self._updated.get(name) or self._source.pod(name)
             self.by_name[name] = [self._begin_life(pod)] if pod and is_active(pod) else []
         return self.by_name[name]
 
@@ -124,6 +123,16 @@ class PodLives:
         life = self._begin_life(self._state.pod(name) or cast(Pod, decode("Pod", change.manifest)))
         life.created_us, life.created_seq, life.bound_us = event.at_us, event.seq, event.at_us if life.node else None
         self.track(name).append(life)
+
+    def _note_update(self, change: ObjectUpdated, event: Event) -> None:
+        pod = cast(Pod, decode("Pod", change.manifest))
+        if not pod.node_name and pod.key not in self.by_name:
+            self._updated[pod.key] = pod
+            return
+        for life in self.track(pod.key)[-1:]:
+            life.pod = pod
+            if pod.node_name and not life.node:  # a fix binds the pods that it moves
+                life.node, life.bound_us = pod.node_name, event.at_us
 
     def _note_deletion(self, change: ObjectDeleted | ObjectPatched, deletion: _Deletion) -> None:
         for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
