@@ -27,6 +27,7 @@ from scheduler.fixes.remedies import format_log_command
 CRASH_LOOP_RESTARTS = 3
 _RARE_INTERVAL_US = 60 * MINUTE_US  # in a loop, the kubelet waits five minutes at most
 _MAX_BACKOFF_US = 5 * MINUTE_US
+_BACKOFF_RESET_US = 10 * MINUTE_US  # after a longer run, the kubelet restarts a container at once
 _QUICK_RESTARTS = 6  # one at once, and five after a backoff that doubles from 10 s
 
 
@@ -46,12 +47,15 @@ def list_statuses(pod: Pod) -> list[ContainerStatus]:
     return [*(status.init_container_statuses or ()), *(status.container_statuses or ())]
 
 
+def _find_exit(status: ContainerStatus) -> ContainerExit | None:
+    states = (state.terminated for state in (status.state, status.last_state) if isinstance(state, ContainerState))
+    return next((state for state in states if isinstance(state, ContainerExit)), None)
+
+
 def list_exits(pod: Pod) -> Iterator[Exit]:
     """Yield the latest exit of each container that has failed or been restarted."""
     for status in list_statuses(pod):
-        states = (state.terminated for state in (status.state, status.last_state) if isinstance(state, ContainerState))
-        ended = next((state for state in states if isinstance(state, ContainerExit)), None)
-        restarts = read_field(status.restart_count, int, 0)
+        ended, restarts = _find_exit(status), read_field(status.restart_count, int, 0)
         is_done = isinstance(status.state, ContainerState) and ended is status.state.terminated
         if ended and ((code := read_field(ended.exit_code, int, 0)) or (restarts and not is_done)):
             reason, message = (read_field(text, str, "") for text in (ended.reason, ended.message))
@@ -76,12 +80,23 @@ def _has_settled(evidence: Evidence, pod: Pod, last: Exit) -> bool:
 
 
 def estimate_loop_start(evidence: Evidence, pod: Pod, last: Exit, *, is_backed_off: bool) -> int | None:
-    """Return when a crash loop began, going by the backoff of its restarts, or None if they show no long loop."""
+    """Return when a crash loop began if each run lasted as long as the last, or None if there is no long loop."""
     start_us, slow_restarts = find_start_us(pod), last.restarts - _QUICK_RESTARTS
     is_loop = is_backed_off or not _is_rare(evidence, pod, last)
     if not (is_loop and last.at_us and start_us and slow_restarts > 0):
         return None
-    return max(start_us, last.at_us - slow_restarts * _MAX_BACKOFF_US)
+    run_us = _measure_last_run(pod, last, start_us)
+    period_us = run_us if run_us > _BACKOFF_RESET_US else run_us + _MAX_BACKOFF_US
+    return max(start_us, last.at_us - slow_restarts * period_us)
+
+
+def _measure_last_run(pod: Pod, last: Exit, pod_start_us: int) -> int:
+    """Return 0 if that is unknown, or too long for a loop. A container that could not start began in 1970."""
+    status = next(status for status in list_statuses(pod) if status.name == last.container)
+    ended = _find_exit(status)
+    began_us = parse_time(ended.started_at) if ended else None
+    run_us = last.at_us - began_us if last.at_us and began_us and began_us >= pod_start_us else 0
+    return run_us if 0 < run_us < _RARE_INTERVAL_US else 0
 
 
 def _is_rare(evidence: Evidence, pod: Pod, last: Exit) -> bool:

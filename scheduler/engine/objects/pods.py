@@ -138,6 +138,7 @@ class ContainerExit(Value, frozen=True):
     finished_at: Any = None
     message: Any = None
     signal: Any = None
+    started_at: Any = None
 
 
 class ContainerState(Value, frozen=True):

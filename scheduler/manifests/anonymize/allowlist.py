@@ -76,7 +76,8 @@ PLAIN = _words("""
     unhealthyPodEvictionPolicy currentHealthy desiredHealthy expectedPods desiredNumberScheduled currentNumberScheduled
     updatedNumberScheduled numberReady numberAvailable currentReplicas activeDeadlineSeconds hostUsers schedule
     scopes scopeName action declaredFeatures backoffLimit backoffLimitPerIndex podReplacementPolicy attachRequired
-    completionMode deletionGracePeriodSeconds timeAdded restartCount exitCode finishedAt qosClass attached
+    completionMode deletionGracePeriodSeconds timeAdded restartCount exitCode startedAt finishedAt qosClass
+    attached
     averageUtilization desiredReplicas lastPodEventTime unschedulableLastSeconds gracePeriodSeconds
     privileged allowPrivilegeEscalation runAsNonRoot runAsUser procMount hostProcess hostPID hostIPC
     whenDeleted whenScaled persistentVolumeReclaimPolicy ready started signal
