@@ -188,7 +188,9 @@ def _list_movable(evidence: Evidence, node: Node) -> list[Pod]:
 
 def _describe_removal(evidence: Evidence, node: Node, removal: _Removal) -> RootCause:
     key, pods, since_us = _get_node_key(node), _list_movable(evidence, node), removal.since_us
-    left = f"still runs {count(len(pods), 'pod')}" if pods else "is empty"
+    left = "runs only DaemonSet or static pods" if any(evidence.state.cluster.pods_on(node.name)) else "is empty"
+    if pods:
+        left = f"still runs {count(len(pods), 'pod')}"
     cause = RootCause("", code="node-removal", subject=key, predicate=removal.predicate).expand_title(f"It {left}.")
     if not removal.is_cordon:
         return replace(cause, since_us=since_us)

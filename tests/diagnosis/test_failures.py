@@ -2,9 +2,10 @@
 
 import pytest
 
-from tests.diagnosis.objects import HOUR, assigned, build, condition, exited, node, waiting, workload
+from tests.diagnosis.objects import HOUR, ago, assigned, build, condition, exited, node, waiting, workload
 
 OLD = 120 * HOUR
+AGENT = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "agent", "uid": "agent"}}
 UNREADY = [condition("Ready", "False", age=600)]
 
 
@@ -53,3 +54,22 @@ def test_a_failed_job_has_a_row_but_no_pending_pod(diagnose, owner, reason):
     status, report = diagnose([node(), assigned("other"), job, *filter(None, [owner])], "--fail-on", "pending")
     assert [(row["outcome"], row["health"]) for row in report["problems"]] == [("failed", "failed")]
     assert status == 0
+
+
+@pytest.mark.parametrize(("ran", "seconds"), [(60, 12 * 360), (720, 12 * 720), (2 * HOUR, HOUR), (2 * OLD, HOUR)])
+def test_a_crash_loop_is_older_if_each_run_takes_a_while(diagnose, ran, seconds):
+    container = exited(1, restarts=18)
+    container["lastState"]["terminated"]["startedAt"] = ago(30 + ran)
+    (finding,) = diagnose([node(), waiting("CrashLoopBackOff", age=OLD, container=container, more=UNREADY)])[1][
+        "findings"
+    ]
+    assert finding["age_seconds"] == seconds + 30
+
+
+@pytest.mark.parametrize(
+    ("owner", "text"), [(None, "It still runs 1 pod"), (AGENT, "It runs only DaemonSet or static pods")]
+)
+def test_a_cordoned_node_with_a_daemon_is_not_empty(diagnose, owner, text):
+    cordoned = node() | {"spec": {"unschedulable": True}}
+    findings = diagnose([cordoned, assigned("running", owner, phase="Running", ready=True)])[1]["findings"]
+    assert any(text in link["text"] for finding in findings for link in finding["chain"])
