@@ -99,7 +99,7 @@ export function listSigns(nodes, current) {
     ['terminating', 'Terminating', (pod) => pod.state === 'terminating'],
     ['unready', 'not Ready', (pod) => pod.is_unready && !pod.state],
     ['new', 'new', (pod) => pod.is_new && !pod.colour && !pod.state],
-    ['sizeless', 'requests neither', isSizeless],
+    ['sizeless', 'small, or no requests', isSizeless],
   ];
   const hasExcess = nodes.some(({ bar }) => bar.allocatable.some((_, resource) => measureExcess(bar, resource)));
   const subsets = new Map(
