@@ -70,7 +70,7 @@ class Fact:
     subject: Life | str = ""  # a pod, or else a name
     owner: ObjectKey = _NO_OWNER
     node: str = ""
-    variant: str = ""  # a scenario step's action, or a warning's reason
+    variant: str = ""  # a scenario step's action, a warning's reason, or the event of a split's reconcile
     detail: Any = None
 
 
@@ -262,11 +262,11 @@ class Facts:
         before = self._replicas[owner].pop(subset, None)
         if not isinstance(change, events.ObjectDeleted):
             owner, subset = self._read_subset(key, self._lives.get_object(key))
-        if not subset or not self._is_reconciling():
+        if not subset or self._actor is None or not self._is_reconciling():
             return
         name, replicas = f"{owner[1]}/{owner[2]}", self._replicas[owner]
         if replicas.get(subset) != before:
-            self._add(Kind.SPLIT, name, owner, detail=self._list_shares(owner))
+            self._add(Kind.SPLIT, name, owner, variant=str(self._actor.seq), detail=self._list_shares(owner))
         else:
             self._add(Kind.UPDATED, f"{name}/{subset}", owner)
 

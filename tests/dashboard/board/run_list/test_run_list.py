@@ -12,6 +12,7 @@ from scheduler.services.retention import prune_history
 from tests.dashboard.board.dock.builders import an_object, settle
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.board.picture.drawing import build_workload
+from tests.diagnosis.subset_cases import FULL, NODES
 from tests.scheduler.builders import a_claim, a_cluster, a_deployment, a_node, a_pod, a_storage_class, a_volume
 from tests.scheduler.mirror.feed import Feed, failing
 
@@ -146,3 +147,13 @@ def test_evictions_that_a_budget_spreads_out_say_so(admin_client):
     settle(cluster)
     [entry] = [entry for entry in read_entries(admin_client) if "evicted" in entry]
     assert entry.startswith("web ×2 evicted from node-0, over ")
+
+
+def test_each_split_of_a_united_deployment_has_its_own_entry(admin_client):
+    settle(a_cluster(0, 0, 0, "demo", more=[*NODES, FULL]))
+    assert read_entries(admin_client) == [
+        "ud splits a 2, b 2",
+        "ud ×3 → 3 nodes",
+        "ud fits no node Insufficient cpu",
+        "ud splits a 2, b 1",
+    ]
