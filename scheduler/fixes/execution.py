@@ -27,9 +27,11 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put, pod_key
 from scheduler.engine.framework.fixes.manifests import apply_puts
-from scheduler.engine.objects import ObjectKey, Pod, key_of
+from scheduler.engine.framework.fixes.node_models import is_control_plane
+from scheduler.engine.objects import Node, ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import merge_patch, reset_pod
+from scheduler.engine.objects.pods import is_static
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
@@ -145,6 +147,15 @@ class _Execution:
         """Return the object's manifest including this plan's earlier steps, which a branch stores only on commit."""
         return self.written.get(key) or self.state.get_manifest(key)
 
+    def _copy_node(self, step: Clone) -> list[Manifest]:
+        """A worker that is made from a control plane node does not get its static pods."""
+        like, *others = build_node_copy(self.state, self._get_manifest(step.key), step.name)
+        node = apply_puts(like, step.puts)
+        was, now = (is_control_plane(cast(Node, decode("Node", manifest))) for manifest in (like, node))
+        if was and not now:
+            others = [one for one in others if one["kind"] != "Pod" or not is_static(cast(Pod, decode("Pod", one)))]
+        return [node, *others]
+
     def apply(self, step: Step) -> None:
         if isinstance(step, Recreate):
             self._recreate(step)
@@ -153,8 +164,7 @@ class _Execution:
         elif isinstance(step, Delete) or (isinstance(step, Wait) and step.until == "deleted"):
             self._delete(step.key)
         elif isinstance(step, Clone) and step.key[0] == "Node":
-            node, *others = build_node_copy(self.state, self._get_manifest(step.key), step.name)
-            for manifest in (apply_puts(node, step.puts), *others):
+            for manifest in self._copy_node(step):
                 for command in build_add_commands(manifest["kind"], manifest):
                     self.handle(command)
         elif not isinstance(step, Wait | Retry):

@@ -357,3 +357,10 @@ def test_an_ephemeral_claim_follows_its_template():
     (edit,) = Search(state, "default/x").candidates[0][0].edits
     assert isinstance(edit, Create)
     assert spec.items() <= edit.manifest["spec"].items()
+
+
+def test_a_worker_that_is_modelled_on_the_control_plane_lacks_its_static_pods():
+    static = pod("etcd", "2", nodeName="cp")
+    static["metadata"]["annotations"] = {"kubernetes.io/config.mirror": "1"}
+    (tried,) = find_fixes([control_plane(), static, pod("big", "3"), pod(cpu="1")])  # together they fill a node
+    assert (tried.result.node, tried.result.also) == ("cp-copy", (("default/x", "cp-copy"),))
