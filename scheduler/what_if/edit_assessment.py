@@ -20,7 +20,7 @@ from scheduler.engine.events import (
     ObjectUpdated,
     ScenarioLoaded,
 )
-from scheduler.engine.formatting import list_names
+from scheduler.engine.formatting import join_sentences, list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
@@ -42,6 +42,7 @@ from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.budgets import mark_broken_budgets
 from scheduler.what_if.drain import is_unreachable
+from scheduler.what_if.fit_errors import describe_cause
 from scheduler.what_if.outage import judge_deleted_nodes
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.dips import REPLICAS_CUT, Dips, describe_cut
@@ -208,9 +209,12 @@ class EditAssessment(Assessment):
         )
         rows = (row for row in touched if row.key in self.stuck.faults and self.run.after.cluster.get(*row.key))
         text = "The snapshot has a problem that is not simulated, so its pods may not run. {}."
-        doubts = [
-            row.mark_unknown(Caveat.unknown("real-fault", text.format(self.stuck.faults[row.key]))) for row in rows
-        ]
+        doubts = []
+        for row in rows:
+            shortfall = describe_cause(row) if row.pending else ""  # that holds whether or not its pods would run
+            doubts.append(row.mark_unknown(Caveat.unknown("real-fault", text.format(self.stuck.faults[row.key]))))
+            if shortfall:
+                row.set_cause(join_sentences(shortfall, row.cause))
         result.set_caveats([*doubts, *result.caveats])
         result.verdict = decide_verdict(result.caveats, result.workloads)
 
