@@ -65,7 +65,10 @@ def describe_rows(table: Table, rows: Sequence[Row], tense: Tense) -> str:
         return _describe_shortage(table, first, tense)
     if first.rank is Rank.INTERRUPTED:
         return f"{list_objects(owners, 1 if rows[2:] else 2)} {event_tense.inflect('be', len(rows))} down for a while"
-    return _describe_moves(table, rows, event_tense)
+    moves, replaced = _describe_moves(table, rows, event_tense), sum(row.replaced for row in rows)
+    if first.rank is Rank.PLACED and replaced:
+        return f"{moves}, and {count(replaced, 'running pod')} {event_tense.inflect('be', replaced)} replaced"
+    return moves
 
 
 def find_subject(rows: Sequence[Row]) -> ObjectKey:

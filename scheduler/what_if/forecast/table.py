@@ -1,6 +1,6 @@
 """The one list of differences between two runs, by workload and node. Words, colours and badges only render it."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
@@ -47,6 +47,7 @@ class Rank(IntEnum):
     INCIDENTAL = auto()  # by chance, or as a DaemonSet follows the nodes
 
 
+_PREEMPTED = "Preempted."
 _RANKS = {
     Fate.UNREADY: Rank.LOST,
     Fate.PREEMPTED: Rank.PREEMPTED,
@@ -82,6 +83,7 @@ class Row:
     has_failed: bool = False
     down_seconds: int = 0  # of an interruption, until a new pod has a node
     recovers: bool = False  # whether it lacks some of its pods for a while; only a forecast knows
+    replaced: int = 0  # the running pods that it replaces besides those that it places
 
     @property
     def ready_without(self) -> str:
@@ -183,10 +185,12 @@ class TableBuilder:
         disrupted = defaultdict[tuple[ObjectKey, str | None], list[PodLife]](list)
         for life in differences.own_lives:
             disrupted[life.owner, life.cause].append(life)
-        written = set(edited)
+        written, replaced = set(edited), Counter(life.owner for life in differences.own_lives if _is_replaced(life))
         for effect in effects:
             row = self.get_row(effect.owner)
             row.effects.append(effect)
+            if effect.fate is Fate.PLACED:
+                row.replaced = replaced[effect.owner]
             if row.effects[1:]:
                 continue
             row.rank, row.reason = _RANKS.get(effect.fate, Rank.CHANGED), ""
@@ -199,7 +203,7 @@ class TableBuilder:
             for victim in disrupted[row.owner, "preempted"]:
                 assert victim.deletion is not None
                 row.preemptions.append(Preemption(victim, next(reversed(self._lives.track(victim.deletion.by)), None)))
-                row.reason = "Preempted."
+                row.reason = _PREEMPTED
         if row.rank is Rank.MOVED and (evicted := disrupted[row.owner, "evicted"]):
             causes = sorted(map(self._explain_eviction, {life.node: life for life in evicted}.values()))
             row.reason = f"{list_some(causes, 2)}." if all(causes) else "Evicted."
@@ -225,7 +229,8 @@ class TableBuilder:
         elif workload.status == "recovers" and workload.key in self.rows:
             self.rows[workload.key].recovers = workload.after <= workload.before and not workload.is_short
         if workload.status == "unknown":
-            self.get_row(workload.key).reason = format_parts(workload.list_cause_parts(), format_shared)
+            row, doubt = self.get_row(workload.key), format_parts(workload.list_cause_parts(), format_shared)
+            row.reason = join_sentences(_PREEMPTED if row.preemptions else "", doubt)
 
     def add_downtime(self, owner: ObjectKey, seconds: int) -> None:
         row = self.get_row(owner)
@@ -270,6 +275,12 @@ class TableBuilder:
             return False
         twins = ((pod, other.pod(pod.key)) for pod in summary.pods)
         return all(twin and is_active(twin) and (twin.uid, twin.spec) == (pod.uid, pod.spec) for pod, twin in twins)
+
+
+def _is_replaced(life: PodLife) -> bool:
+    """Return whether a pod that ran before the change was deleted without a disruption."""
+    is_old = life.created_us is None and life.bound_us is None and bool(life.node)
+    return is_old and life.cause not in (None, "completed", "evicted", "preempted")
 
 
 def _is_harmed(row: Row) -> bool:

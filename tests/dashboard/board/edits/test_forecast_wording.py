@@ -7,14 +7,17 @@ from scheduler import services
 from scheduler.compat.forecast_reasons import make_clause
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if_tasks
+from scheduler.services.forecasts import get_pair
 from scheduler.services.imports import DEMOS
 from scheduler.services.workloads import workloads_scale
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
+from scheduler.what_if.forecast.table import get_table
 from scheduler.what_if.tense import Tense
 from tests.dashboard.board.edits.editing import WEB, import_objects
-from tests.dashboard.board.edits.forecasting import forecast_last
+from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.diagnosis import objects as reported
 from tests.scheduler.builders import a_node, a_pod
 from tests.what_if import manifests as build
 
@@ -171,3 +174,41 @@ def test_the_heading_counts_the_claims_that_an_edit_deletes(tmp_path):
     outcome = forecast_last(cluster).outcome
     assert outcome.heading.endswith(", and **1 claim** would be deleted.")
     assert "(default/data-db-1). Its volume is released" in outcome.details
+
+
+def test_a_preemptor_has_the_priority_that_the_edit_gave_it(tmp_path):
+    objects = [a_node("a"), a_pod("p", cpu="4", nodeName="a"), a_pod("big", cpu="4"), build.priority_class("high", 9)]
+    cluster = import_objects(tmp_path, objects)
+    raised = {"priorityClassName": "high", "priority": 9}
+    services.objects_change(cluster.pk, [("Pod", "default", "big")], lambda old: old | {"spec": old["spec"] | raised})
+    assert read_words(cluster)[0] == "`default/big` (priority 9) would **preempt** `default/p` (priority 0) on `a`."
+
+
+def test_a_rollout_that_places_a_waiting_pod_names_the_pods_that_it_replaces(tmp_path):
+    cluster = import_objects(tmp_path, [a_node("a", cpu="4500m"), *build.running(build.deployment("web", 4), *"aaaa")])
+    workloads_scale(cluster.pk, [WEB], 5)
+    finish_run(cluster)
+
+    def shrink(old):
+        old["spec"]["template"]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "100m"}}
+        return old
+
+    services.objects_change(cluster.pk, [WEB], shrink)
+    assert read_words(cluster)[:2] == (
+        "1 pod of `default/web` would go to `a`, and 4 running pods would be replaced.",
+        "1 pod of `default/web` went to `a`, and 4 running pods were replaced.",
+    )
+
+
+def test_a_crashing_workload_that_is_preempted_keeps_the_reason_why_it_is_pending(tmp_path):
+    *owners, pod = build.running(build.deployment("web", 1), "a")
+    crash = {"name": "app", "state": {"waiting": {"reason": "CrashLoopBackOff"}}, **reported.exited(1, restarts=9)}
+    pod["status"] = {
+        "phase": "Running",
+        "containerStatuses": [crash],
+        "conditions": [{"type": "Ready", "status": "False"}],
+    }
+    cluster = import_objects(tmp_path, [a_node("a"), *owners, pod, build.priority_class("high", 9)])
+    services.object_create(cluster.pk, a_pod("big", cpu="4", priorityClassName="high"))
+    reasons = {row.owner: row.reason for row in get_table(get_pair(cluster, [get_last_edit(cluster)])).rows}
+    assert reasons[WEB].startswith("Preempted. Insufficient cpu. The snapshot has a problem that is not simulated")
