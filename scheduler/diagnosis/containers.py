@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from scheduler.analysis.causes import Link, Progress, Remedy, RootCause
+from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, Source
 from scheduler.analysis.evidence import (
     OPERATION_US,
     REACTION_US,
@@ -19,6 +19,7 @@ from scheduler.analysis.reported import (
     is_pending,
     list_conditions,
     list_waiting_containers,
+    read_scheduled_condition,
 )
 from scheduler.analysis.signatures import match_signature
 from scheduler.diagnosis.exits import Exit, estimate_loop_start, find_crash, list_exits, list_statuses, trace_exit
@@ -45,7 +46,8 @@ def trace_assigned(evidence: Evidence, pod: Pod) -> RootCause:
     if node is None and not omits_nodes(evidence.state):
         return trace_missing_node(evidence, pod)
     health = trace_health(evidence, node) if node else None
-    on_node = Link(f"Pod `{pod.key}` is on `{pod.node_name}`.", subject=get_key("Pod", pod))
+    source: Source = "simulated" if read_scheduled_condition(pod) else "reported"  # the cluster had it Pending
+    on_node = Link(f"Pod `{pod.key}` is on `{pod.node_name}`.", source, get_key("Pod", pod))
     is_silent = health is not None and node is not None and is_down(node) and not _has_own_fault(pod)
     if health and is_silent:
         return health.prepend(on_node)

@@ -73,3 +73,12 @@ def test_a_cordoned_node_with_a_daemon_is_not_empty(diagnose, owner, text):
     cordoned = node() | {"spec": {"unschedulable": True}}
     findings = diagnose([cordoned, assigned("running", owner, phase="Running", ready=True)])[1]["findings"]
     assert any(text in link["text"] for finding in findings for link in finding["chain"])
+
+
+@pytest.mark.parametrize(("scheduled", "source"), [("True", "reported"), ("False", "simulated")])
+def test_the_node_of_a_pod_that_the_cluster_had_pending_is_simulated(diagnose, scheduled, source):
+    down = node() | {"status": {**node()["status"], "conditions": [condition("Ready", "False", age=HOUR)]}}
+    findings = diagnose([down, assigned(ready=False, more=[condition("PodScheduled", scheduled, age=HOUR)])])[1][
+        "findings"
+    ]
+    assert [link["source"] for link in findings[0]["chain"] if " is on " in link["text"]] == [source]
