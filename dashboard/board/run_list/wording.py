@@ -84,7 +84,7 @@ def _describe_rejection(tally: Tally) -> EntryWords:
     sentence = f"{subject} found no node{tries and f' in {tries}'}"
     if reasons:
         sentence += f"{'. Last time' if tally.facts > 1 else ''}: {list_some(reasons)}"
-    detail = ", ".join(filter(None, [tries, *reasons[:1]]))
+    detail = ", ".join(filter(None, [tries, list_some(reasons, 1)]))
     return EntryWords("trouble", f"{pods} {_inflect(tally, 'fits', 'fit')} no node", detail, f"{sentence}.")
 
 
