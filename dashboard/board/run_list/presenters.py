@@ -8,7 +8,7 @@ from dashboard.board.run_list.wording import EntryWords, describe_tally
 from dashboard.common.formatting import format_clock
 from scheduler import store
 from scheduler.analysis.lives.facts import Fact, Kind
-from scheduler.analysis.lives.run_list import Entry, RunList
+from scheduler.analysis.lives.run_list import NOTABLE_PAUSE_US, Entry, RunList
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count
 from scheduler.models import Cluster
@@ -21,7 +21,6 @@ from scheduler.services.edit_summaries import summarize_command
 from scheduler.store.clusters import load_edit_rows
 
 _AROUND = 16  # entries on either side of the current one; a wide screen has room for about twenty
-_NOTABLE_PAUSE_US = 25 * SECOND_US  # a backoff is shorter, and the usual grace period longer
 
 
 def load_run_list(cluster: Cluster, seq: int, *, hides_later: bool = False, loaded: Sequence[Edit] = ()) -> RunListView:
@@ -82,7 +81,7 @@ def _present_entry(entry: Entry, seq: int, start_us: int) -> ListEntry:
         "seq": first.seq,
         "next_seq": seqs[bisect_right(seqs, seq)] if first.seq <= seq < seqs[-1] else 0,
         "is_later": first.seq > seq,
-        "pause": age(entry.pause_us + SECOND_US // 2) if entry.pause_us >= _NOTABLE_PAUSE_US else "",
+        "pause": age(entry.pause_us + SECOND_US // 2) if entry.pause_us >= NOTABLE_PAUSE_US else "",
     }
 
 

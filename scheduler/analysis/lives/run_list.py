@@ -2,6 +2,7 @@
 
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
+from enum import IntEnum, auto
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -13,11 +14,20 @@ from scheduler.engine.state.state import SimulationState
 
 _CommandParts = tuple[tuple[int, int], ...]
 """The first and the last event of each edit of a command."""
-_MAX_ENTRIES = 14  # about as many as fit on a laptop's screen; a longer chapter no longer tells workloads apart
+_MAX_ENTRIES = 14  # about as many as fit on a laptop's screen; a longer chapter gets the next `_Grouping`
+NOTABLE_PAUSE_US = 25 * SECOND_US  # a backoff is shorter, and the usual grace period longer
 _PERIOD_US = 300 * SECOND_US  # the chapters of a mirror, which has no edits
 _RECENT = 4  # facts of a tally; enough to see a backoff double
 _DEPARTURES = frozenset({Kind.EVICTED, Kind.DELETED, Kind.COMPLETED})  # bare pods that leave share an entry
 _TOLD_BY_EDIT = frozenset({Kind.DELETED, Kind.NODE_ADDED, Kind.NODE_DELETED, Kind.SPLIT, Kind.UPDATED})
+
+
+class _Grouping(IntEnum):
+    """What the facts of an entry have in common, besides their kind."""
+
+    PAUSE_AND_WORKLOAD = auto()  # no notable pause lies between them
+    WORKLOAD = auto()
+    NOTHING = auto()
 
 
 class Tally(NamedTuple):
@@ -36,14 +46,14 @@ class Tally(NamedTuple):
 class Entry:
     """Facts of one kind in one chapter. It only grows, and has a tally for each of its lengths."""
 
-    __slots__ = ("_first_us", "_nodes", "_owners", "_subjects", "_variants", "pause_us", "seqs", "tallies")
+    __slots__ = ("_first_us", "_nodes", "_owners", "_subjects", "_variants", "_victims", "pause_us", "seqs", "tallies")
 
     def __init__(self, first: Fact, pause_us: int = 0) -> None:
         self.pause_us = pause_us  # since the fact before its first
         self._first_us = first.at_us
         self.seqs: list[int] = []
         self.tallies: list[Tally] = []
-        self._subjects, self._owners = set[object](), set[object]()
+        self._subjects, self._owners, self._victims = set[object](), set[object](), set[object]()
         self._nodes, self._variants = set[str](), set[str]()
         self.add(first)
 
@@ -52,11 +62,12 @@ class Entry:
         self._owners |= {fact.owner}
         self._nodes |= {fact.node}
         self._variants |= {fact.variant}
-        recent, victims = (self.tallies[-1].recent[1 - _RECENT :], self.tallies[-1].victims) if self.seqs else ((), 0)
-        victims += len(fact.detail) if fact.kind is Kind.PREEMPTS else 0
+        if fact.kind is Kind.PREEMPTS:
+            self._victims.update(fact.detail)  # a later preemptor can choose a victim that is still terminating
+        recent = self.tallies[-1].recent[1 - _RECENT :] if self.seqs else ()
         self.seqs.append(fact.seq)
-        sizes = map(len, (self.seqs, self._subjects, self._owners, self._nodes, self._variants))
-        self.tallies.append(Tally._make(((*recent, fact), *sizes, victims, self._first_us)))
+        sizes = map(len, (self.seqs, self._subjects, self._owners, self._nodes, self._variants, self._victims))
+        self.tallies.append(Tally._make(((*recent, fact), *sizes, self._first_us)))
 
 
 class _Chapter(NamedTuple):
@@ -79,7 +90,8 @@ class RunList:
         self.grouped_seq = self.lives.first_seq
         self._chapters = [_Chapter(0, 0)]
         self._open: dict[tuple[object, ...], Entry] = {}  # the entries of the last chapter, without its heading
-        self._unmerged: list[tuple[Fact, int]] | None = []  # its facts and their pauses, while it tells workloads apart
+        self._unmerged: list[tuple[Fact, int]] = []  # its facts and their pauses, while it tells workloads apart
+        self._grouping, self._pauses = _Grouping.PAUSE_AND_WORKLOAD, 0
         self._last_us, self._period = self._start_us, -1
         self._fact_count = self._command_count = 0
 
@@ -140,21 +152,24 @@ class RunList:
         self._chapters.append(_Chapter(heading.seq, len(self.entries)))
         self.entries.append(Entry(heading))
         self._open, self._unmerged, self._last_us = {}, [], heading.at_us
+        self._grouping = _Grouping.PAUSE_AND_WORKLOAD
 
     def _add_fact(self, fact: Fact, pause_us: int) -> None:
-        is_shared = self._unmerged is None or (fact.kind in _DEPARTURES and fact.owner[0] == "Pod")
-        key = (fact.kind,) if is_shared else (fact.kind, fact.owner, fact.variant)
+        if self._grouping is _Grouping.PAUSE_AND_WORKLOAD and pause_us >= NOTABLE_PAUSE_US:
+            self._pauses += 1
+        is_shared = self._grouping is _Grouping.NOTHING or (fact.kind in _DEPARTURES and fact.owner[0] == "Pod")
+        key = (self._pauses, fact.kind) if is_shared else (self._pauses, fact.kind, fact.owner, fact.variant)
         if key in self._open:
             self._open[key].add(fact)
         else:
             self._open[key] = Entry(fact, pause_us)
             self.entries.append(self._open[key])
-        if self._unmerged is None:
+        if self._grouping is _Grouping.NOTHING:
             return
         self._unmerged.append((fact, pause_us))
         if len(self._open) > _MAX_ENTRIES:
-            facts, self._unmerged = self._unmerged, None
             del self.entries[-len(self._open) :]
-            self._open = {}
+            facts, self._unmerged, self._open = self._unmerged, [], {}
+            self._grouping = _Grouping(self._grouping + 1)
             for earlier, earlier_pause_us in facts:
                 self._add_fact(earlier, earlier_pause_us)

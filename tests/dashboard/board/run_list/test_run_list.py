@@ -6,13 +6,15 @@ import pytest
 
 from dashboard.board.frames.changes import diff_frames
 from scheduler import services
+from scheduler.analysis.lives.facts import Fact, Kind
+from scheduler.analysis.lives.run_list import Entry
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from scheduler.services.retention import prune_history
 from tests.dashboard.board.dock.builders import an_object, settle
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.board.picture.drawing import build_workload
-from tests.diagnosis.subset_cases import FULL, NODES
+from tests.diagnosis.subset_cases import ADAPTIVE, FULL, NODES, build_united
 from tests.scheduler.builders import a_claim, a_cluster, a_deployment, a_node, a_pod, a_storage_class, a_volume
 from tests.scheduler.mirror.feed import Feed, failing
 
@@ -33,7 +35,7 @@ def test_the_tour_is_thirteen_entries(admin_client):
     assert read_entries(admin_client, "tour") == [
         "checkout → node-a1",
         "mailer → node-a2",
-        "report fits no node 4 tries, Insufficient cpu",
+        "report fits no node 4 tries, Insufficient cpu and 1 more",
         "4 pods deleted",
         "report woken backoff ≤ 1s, 2s, 4s, 8s",
         "report → node-b3",
@@ -154,6 +156,25 @@ def test_each_split_of_a_united_deployment_has_its_own_entry(admin_client):
     assert read_entries(admin_client) == [
         "ud splits a 2, b 2",
         "ud ×3 → 3 nodes",
-        "ud fits no node Insufficient cpu",
+        "ud fits no node Insufficient cpu and 1 more",
         "ud splits a 2, b 1",
     ]
+
+
+def test_no_entry_has_facts_from_both_sides_of_a_pause(admin_client):
+    settle(
+        a_cluster(0, 0, 0, "demo", more=[*NODES, build_united(a={"maxReplicas": 3}, cpu="2500m", topology=ADAPTIVE)])
+    )
+    assert [(entry["pause"], entry["text"]) for entry in fetch_list(admin_client)["entries"]][2:] == [
+        ("", "`ud` fits no node"),
+        ("30s", "`ud` splits"),
+        ("", "`ud` fits no node"),
+        ("30s", "`ud` splits"),
+    ]
+
+
+def test_a_victim_of_two_preemptors_counts_once():
+    owner = ("Deployment", "default", "web")
+    entry = Entry(Fact(1, 0, Kind.PREEMPTS, "default/web-1", owner, "a", detail=("victim",)))
+    entry.add(Fact(2, 0, Kind.PREEMPTS, "default/web-2", owner, "a", detail=("victim",)))
+    assert [(tally.subjects, tally.victims) for tally in entry.tallies] == [(1, 1), (2, 1)]
