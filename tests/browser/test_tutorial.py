@@ -254,7 +254,7 @@ def test_the_parts_of_the_board_are_labelled(visit, writer):
         "queue-column": "Queues",
         "node-rows": "Rows",
         "selection-dock": "Dock",
-        "run-lanes": "Lanes (closed)",
+        "run-lanes": "The run's list",
     }.items():
         page.locator(selector).evaluate(LABEL, name)
     save_picture(page, "terms")
