@@ -323,7 +323,7 @@ def test_the_animation_shows_a_step_a_reconcile_and_the_run_of_an_outage(visit, 
     point_and_click(find_control(page, "Step"))
     expect(page.locator("node-rows")).to_contain_text("splits 8 replicas")
     hold(3_500)
-    run_to_end(2_500, lapse_ms=2_400)
+    run_to_end(2_500, lapse_ms=1_900)
     settle(visitor.open("/c/outage/"))
     hold(1_500)
     point_and_click(page.locator(ZONE))
@@ -331,6 +331,6 @@ def test_the_animation_shows_a_step_a_reconcile_and_the_run_of_an_outage(visit, 
     wait_for_forecast(page)
     page.mouse.move(0, 0)
     hold(3_000)
-    run_to_end(5_000, lapse_ms=5_500)
+    run_to_end(5_000, lapse_ms=3_600)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
