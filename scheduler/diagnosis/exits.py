@@ -92,8 +92,7 @@ def estimate_loop_start(evidence: Evidence, pod: Pod, last: Exit, *, is_backed_o
 
 def _measure_last_run(pod: Pod, last: Exit, pod_start_us: int) -> int:
     """Return 0 if that is unknown, or too long for a loop. A container that could not start began in 1970."""
-    status = next(status for status in list_statuses(pod) if status.name == last.container)
-    ended = _find_exit(status)
+    ended = next((_find_exit(status) for status in list_statuses(pod) if status.name == last.container), None)
     began_us = parse_time(ended.started_at) if ended else None
     run_us = last.at_us - began_us if last.at_us and began_us and began_us >= pod_start_us else 0
     return run_us if 0 < run_us < _RARE_INTERVAL_US else 0
