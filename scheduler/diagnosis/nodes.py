@@ -195,8 +195,7 @@ def _describe_removal(evidence: Evidence, node: Node, removal: _Removal) -> Root
     if not removal.is_cordon:
         return replace(cause, since_us=since_us)
     if removal.is_edit:
-        advice = "The snapshot does not have this cordon."
-        return replace(cause, advice=advice, code="node-cordoned", source="simulated", allows_search=False)
+        return replace(cause, code="node-cordoned", source="simulated", allows_search=False)
     risk, command = "Someone, or an upgrade, cordoned it on purpose. Ask first.", format_kubectl("uncordon", key)
     uncordon = Remedy(f"If its maintenance is over, uncordon `{node.name}`", "low", (risk,), (command,))
     return replace(cause, code="node-cordoned", remedies=(uncordon,), since_us=since_us)

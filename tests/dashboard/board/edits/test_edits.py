@@ -67,6 +67,7 @@ def test_only_what_the_snapshot_says_is_labelled_reported(cluster, browser, caps
     finish_run(cluster)
     cordon = list_findings(cluster)["a"]
     assert (cordon.title, cordon.status, cordon.cause.remedies) == ("Node `a` is cordoned by edit 1", "note", ())
+    assert not cordon.cause.next_step
     scale(browser, cluster, 9)
     findings = list_findings(cluster)
     assert findings.pop("large").chain[0].source == "reported"
