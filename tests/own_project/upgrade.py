@@ -5,6 +5,15 @@ from django.core.management import call_command
 from django.db import connection
 
 
+def drop_other_notes():
+    """A release's database can have its own app of this name, whose rows that release's check compares."""
+    with connection.constraint_checks_disabled(), connection.cursor() as cursor:
+        for table in connection.introspection.table_names(cursor):
+            if table.startswith("notes_"):
+                cursor.execute(f"DROP TABLE {table}")
+        cursor.execute("DELETE FROM django_migrations WHERE app = 'notes'")
+
+
 def add_stray_node():
     """Copy a row behind the log, as `Node.objects.create()` did in early releases."""
     with connection.cursor() as cursor:
@@ -21,6 +30,7 @@ def check_upgrade():
     from scheduler.models import Cluster
     from scheduler.services.projection import differences
 
+    drop_other_notes()
     call_command("migrate", "notes", verbosity=0, skip_checks=True)
     add_stray_node()
     references = refer_to_everything()
