@@ -74,7 +74,7 @@ def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, m
         assert cluster is not None
         badge = peek_problem_count(cluster) if page.name == "problems" else None
         query = {"at": at} if at else {}
-        if page.name == "uniteddeployments":
+        if page.name == "uniteddeployments" and current != page.name:  # from its own pages, it leads to the list
             query["lone"] = 1
         return Link(page, reverse(page.name, args=(cluster.name,), query=query), badge)
 

@@ -33,8 +33,9 @@ def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_nine_clicks_and_step_
     save_in_drawer(page)
     assert elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True))) == [""] * 5
 
-    click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="UnitedDeployments"))
-    click_and_load(page.locator("#u-facts").get_by_role("link", name="UnitedDeployment"))
+    link = page.get_by_role("navigation", name="Main").get_by_role("link", name="UnitedDeployments")
+    click_and_load(link)  # to the only one
+    click_and_load(link)  # and from there to the list
     current_pods = page.locator(".ud-list tbody td").nth(3)
     expect(current_pods).to_have_text("0")
 
