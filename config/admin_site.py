@@ -25,7 +25,7 @@ class PodiumAdminSite(AdminSite):
     index_title = "Admin"
 
     def has_permission(self, request: HttpRequest) -> bool:
-        from scheduler.services.access import may_use_admin  # this module is imported before the models
+        from scheduler.services.accounts.access import may_use_admin  # this module is imported before the models
 
         return may_use_admin(request.user)
 

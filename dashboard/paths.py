@@ -6,8 +6,8 @@ from django.urls import Resolver404, resolve, set_script_prefix
 
 from dashboard.api import get_bearer_token
 from dashboard.uploads import Application, Message, Receive, Send
-from scheduler.services.kubeconfigs import LIVE
-from scheduler.services.tokens import find_token_cluster
+from scheduler.services.accounts.kubeconfigs import LIVE
+from scheduler.services.accounts.tokens import find_token_cluster
 
 _NO_CLUSTER = "-"  # no cluster can have this name, so the view refuses every token
 

@@ -6,7 +6,7 @@ from django.db import Error, connection
 from django.http import HttpRequest, HttpResponse
 
 from dashboard.access import SECURITY_HEADERS
-from scheduler.services.write_failures import has_disk_failure, has_recent_failure
+from scheduler.services.writing.write_failures import has_disk_failure, has_recent_failure
 
 
 def _check_database() -> str:

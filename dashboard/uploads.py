@@ -18,9 +18,9 @@ from django.template.loader import render_to_string
 from config.write_tracking import is_disk_error
 from dashboard.api import get_bearer_token, is_api
 from scheduler.engine.parsing.yaml_parser import limit_total_aliases
-from scheduler.services.access import IMPORT
-from scheduler.services.tokens import authenticate_token
-from scheduler.services.write_failures import report_disk_failure
+from scheduler.services.accounts.access import IMPORT
+from scheduler.services.accounts.tokens import authenticate_token
+from scheduler.services.writing.write_failures import report_disk_failure
 
 Message: TypeAlias = MutableMapping[str, Any]
 Receive: TypeAlias = Callable[[], Awaitable[Message]]

@@ -52,6 +52,19 @@ def _resolve_name(module: str, name: str) -> Any:
     raise AttributeError(f"module {module!r} has no attribute {name!r}")
 
 
+def _import_hidden_submodules(package: ModuleType) -> None:
+    """Import each old submodule that is named like one of the package's old names, and keep that name's value.
+
+    The first import of a submodule sets an attribute of its package, so a later one would replace a function.
+    """
+    for name in _read_section(f'names."{package.__name__}"'):
+        if (submodule := f"{package.__name__}.{name}") in _read_section("modules"):
+            own = {name: vars(package)[name]} if name in vars(package) else {}
+            import_module(submodule)
+            delattr(package, name)
+            vars(package).update(own)
+
+
 class _RenamedMember:
     """Forwards an old name of a method or property to the new one, also where a subclass overrides that.
 
@@ -74,6 +87,7 @@ class _SourceLoader(SourceFileLoader):
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
         vars(module).setdefault("__getattr__", partial(_resolve_name, module.__name__))
+        _import_hidden_submodules(module)
         for old, new in _read_section(f'members."{module.__name__}"').items():
             class_name, _, member = old.partition(".")
             setattr(getattr(module, class_name), member, _RenamedMember(new))
@@ -84,11 +98,7 @@ class _AliasLoader(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         vars(module)["__getattr__"] = partial(_resolve_name, module.__name__)
-        for name in _read_section(f'names."{module.__name__}"'):
-            # A function named like a submodule hid it. Import that now, or a later import would replace the function.
-            if (submodule := f"{module.__name__}.{name}") in _read_section("modules"):
-                import_module(submodule)
-                delattr(module, name)
+        _import_hidden_submodules(module)
 
 
 class _AliasFinder:

@@ -50,30 +50,30 @@ def _load_operators() -> None:
 
 
 def _record_write_failure(**_: object) -> None:
-    from scheduler.services.write_failures import record_any_failure
+    from scheduler.services.writing.write_failures import record_any_failure
 
     record_any_failure()
 
 
 def _create_roles(**kwargs: Any) -> None:
-    from scheduler.services.roles import create_roles  # only `migrate` pays for importing the services
+    from scheduler.services.accounts.roles import create_roles  # only `migrate` pays for importing the services
 
     create_roles(**kwargs)
 
 
 def _load_writer() -> "Writer":
-    from scheduler.services import model_writes
+    from scheduler.services.orm import model_writes
 
     return model_writes
 
 
 def _request_rebuilds(**kwargs: Any) -> None:
-    from scheduler.services.projection.new_columns import request_rebuilds
+    from scheduler.services.writing.projection.new_columns import request_rebuilds
 
     request_rebuilds(kwargs.get("plan") or ())
 
 
 def _fill_new_columns(**kwargs: Any) -> None:
-    from scheduler.services.projection.new_columns import fill_new_columns
+    from scheduler.services.writing.projection.new_columns import fill_new_columns
 
     fill_new_columns(kwargs.get("plan") or ())

@@ -64,7 +64,7 @@ class Client:
 
 def check_browser(team: Team) -> None:
     """Log in, step through Celery and see the heatmap, with every request and the websocket under the sub-path."""
-    from scheduler.services.imports import demo_create
+    from scheduler.services.loading.imports import demo_create
 
     demo_create()
     with sync_playwright() as playwright:

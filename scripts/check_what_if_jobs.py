@@ -24,7 +24,7 @@ def find_what_if_processes(worker: int) -> list[int]:
 
 def check_jobs(worker: int) -> None:
     from scheduler import execution, services
-    from scheduler.services import what_if
+    from scheduler.services.analyses import what_if
     from tests.what_if.manifests import ZONE, pod, zoned_nodes
 
     large = services.cluster_create("large", build_cluster(300, 50))

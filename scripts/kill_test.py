@@ -181,7 +181,7 @@ def faults(cluster_id: int, person: Person) -> list[str]:
     from scheduler import store
     from scheduler.engine.simulation.simulation import Simulation
     from scheduler.models import Event
-    from scheduler.services.projection import differences
+    from scheduler.services.writing.projection import differences
 
     events, end, found = Event.objects.filter(cluster_id=cluster_id), head(cluster_id), list[str]()
     seqs = list(events.order_by("seq").values_list("seq", flat=True))

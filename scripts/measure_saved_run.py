@@ -84,7 +84,7 @@ def _measure_growth(nodes: int, steps: int) -> float:
 
 def _save_tour() -> bytes:
     from scheduler import services
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     tour = DEMOS["tour"]()
     for _ in range(_TOUR_STEPS + 1):

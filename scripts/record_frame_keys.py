@@ -40,7 +40,7 @@ def _play_scenes() -> Iterator[str]:
     """Yield a cluster's name at each moment that is to be read. This uses only what every release with frames has."""
     from scheduler import services
     from scheduler.models import Cluster
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     def play(cluster: Cluster, steps: int) -> Iterator[str]:
         for number in range(_MAX_STEPS):

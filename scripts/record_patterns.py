@@ -44,7 +44,7 @@ def united() -> dict[str, Any]:
     from scheduler import services, store
     from scheduler.engine.commands import AdvanceToNextTimer, Schedule
     from scheduler.selectors import reconciles as passes
-    from scheduler.services.imports import rollout_create
+    from scheduler.services.loading.imports import rollout_create
 
     cluster, key = rollout_create(), seen.build_key("shop", "storefront")
     services.objects_change(
@@ -90,7 +90,7 @@ def _record_table(cluster: Any) -> Any:
 def _record_classic() -> Any:
     from dashboard.compat.board_state import board_state
     from scheduler import services
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     cluster = DEMOS["classic"]()
     services.cycle_step(cluster.pk)

@@ -83,3 +83,11 @@ def test_unknown_names_and_modules_still_fail():
 def test_a_method_that_left_its_class_is_still_bound_to_the_instance():
     status = import_module("dashboard.board.poller").Status({}, set())
     assert (status.build_news.__self__, status.build_news.__name__) == (status, "build_news")
+
+
+def test_importing_an_old_module_does_not_replace_the_function_of_its_name():
+    from scheduler import services
+    from scheduler.services.edits.undo import undo
+
+    assert import_module("scheduler.services.undo").undo is undo
+    assert services.undo is undo

@@ -7,8 +7,8 @@ import sys
 
 import pytest
 
-from scheduler.services.projection import PROJECTED
-from scheduler.services.projection.deletions import has_dependents
+from scheduler.services.writing.projection import PROJECTED
+from scheduler.services.writing.projection.deletions import has_dependents
 from tests.sampling import IS_FULL
 from tests.scheduler.other_process import database_url
 from tests.services import ROOT

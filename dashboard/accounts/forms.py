@@ -8,7 +8,7 @@ from django.contrib.auth.forms import AuthenticationForm
 from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
 
 from dashboard.accounts.throttling import WINDOW_SECONDS, Attempt
-from scheduler.services.tokens import DEFAULT_DAYS, MAX_NAME_LENGTH
+from scheduler.services.accounts.tokens import DEFAULT_DAYS, MAX_NAME_LENGTH
 
 TOO_MANY = f"Too many failed login attempts. Try again in {math.ceil(WINDOW_SECONDS / 60)} minutes."
 

@@ -12,7 +12,7 @@ from django.http import HttpRequest, HttpResponse
 from django.urls import reverse
 
 from scheduler.engine.errors import Refused
-from scheduler.services.claims import are_claims_complete, merge_claims
+from scheduler.services.accounts.claims import are_claims_complete, merge_claims
 
 TIMEOUT_SECONDS = 10
 LEEWAY_SECONDS = 60

@@ -23,12 +23,12 @@ from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.manifests.demo.texts import DEMO_TEXTS
 from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.models.access import ApiToken
-from scheduler.services.addresses import sanitize_redirect
-from scheduler.services.identities import sync_oidc_user
-from scheduler.services.imports import DEMOS
-from scheduler.services.login_links import redeem_token
-from scheduler.services.restrictions import get_visible_clusters
-from scheduler.services.tokens import create_api_token, revoke_tokens
+from scheduler.services.accounts.addresses import sanitize_redirect
+from scheduler.services.accounts.identities import sync_oidc_user
+from scheduler.services.accounts.login_links import redeem_token
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.accounts.tokens import create_api_token, revoke_tokens
+from scheduler.services.loading.imports import DEMOS
 
 INVALID_LINK = "This login link has expired or was already used. Enter your password, or restart Podium for a new link."
 NEXT_KEY = "oidc_next"

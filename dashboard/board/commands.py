@@ -37,14 +37,14 @@ from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_write
-from scheduler.services.new_pods import step_to_new_pod
-from scheduler.services.notifications import is_silent
-from scheduler.services.profiles import set_early_pop
-from scheduler.services.reruns import NotNow, edit_at
-from scheduler.services.runs import set_run_pace
-from scheduler.services.ties import let_node_win
-from scheduler.services.tries import Moment
+from scheduler.services.accounts.access import may_create, may_write
+from scheduler.services.edits.reruns import NotNow, edit_at
+from scheduler.services.resources.profiles import set_early_pop
+from scheduler.services.running.new_pods import step_to_new_pod
+from scheduler.services.running.runs import set_run_pace
+from scheduler.services.trials.ties import let_node_win
+from scheduler.services.trials.tries import Moment
+from scheduler.services.writing.notifications import is_silent
 
 BODY_LIMIT = 10_000
 NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."

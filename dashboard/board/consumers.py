@@ -18,7 +18,7 @@ from dashboard.board.poller import Status, get_poller
 from dashboard.board.viewers import Viewer, is_logged_in
 from dashboard.layer import close_channel
 from scheduler.models import Cluster
-from scheduler.services.restrictions import DemoVisitor
+from scheduler.services.accounts.restrictions import DemoVisitor
 
 POLL_SECONDS = 2.0  # polling interval, in case a notification is lost or there is no broker
 LIVE_REST_SECONDS = 0.5  # between the updates of a run that a kubectl write has started

@@ -15,7 +15,7 @@ from dashboard.board.viewers import Viewer as Viewer
 from dashboard.board.viewers import read_rights
 from dashboard.load import BOARD_THREADS, ShareProcess
 from scheduler.models import Cluster
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.writing.write_failures import correct_run_state
 from scheduler.store import keep_summaries
 
 _THREADS = ThreadPoolExecutor(BOARD_THREADS, "board")

@@ -18,7 +18,7 @@ from django.utils.crypto import constant_time_compare
 
 from dashboard.board.frames.schemas import Rights
 from scheduler.models import Cluster
-from scheduler.services.restrictions import DemoVisitor, is_cluster_hidden
+from scheduler.services.accounts.restrictions import DemoVisitor, is_cluster_hidden
 from scheduler.store.accounts import load_active_users
 from scheduler.store.cache import LRUCache
 from scheduler.store.grants import load_grants

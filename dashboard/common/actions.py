@@ -18,10 +18,10 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Node
 from scheduler.models.edit import Edit
 from scheduler.selectors.past import build_past_rows, is_past
-from scheduler.services.access import may_write
-from scheduler.services.addresses import sanitize_redirect
-from scheduler.services.projection.tables import select_row
-from scheduler.services.requeued_pods import format_requeued_pods
+from scheduler.services.accounts.access import may_write
+from scheduler.services.accounts.addresses import sanitize_redirect
+from scheduler.services.resources.requeued_pods import format_requeued_pods
+from scheduler.services.writing.projection.tables import select_row
 
 MAY_NOT = "You do not have permission to change clusters."
 form_view = require_http_methods(["GET", "HEAD", "POST"])

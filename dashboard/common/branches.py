@@ -8,8 +8,8 @@ from django.urls import reverse
 from django.utils.html import format_html
 
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_write
-from scheduler.services.restrictions import Reader, get_visible_clusters
+from scheduler.services.accounts.access import may_create, may_write
+from scheduler.services.accounts.restrictions import Reader, get_visible_clusters
 
 
 def list_branches(cluster: Cluster, most: int, user: Reader = None) -> list[str]:

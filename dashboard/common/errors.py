@@ -25,9 +25,9 @@ from scheduler.admin.drawer import is_in_drawer
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
-from scheduler.services.addresses import strip_base_path
-from scheduler.services.restrictions import get_visible_clusters
-from scheduler.services.write_failures import report_disk_failure
+from scheduler.services.accounts.addresses import strip_base_path
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.writing.write_failures import report_disk_failure
 
 DEEPEST = 8  # limit on the path segments examined, because the URL is untrusted
 TEXTS = {

@@ -9,7 +9,7 @@ from scheduler.diagnosis.suggestions import can_simulate, is_fixed_as_one
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.advice import NEXT, list_advice
-from scheduler.services.pods import get_pod_key
+from scheduler.services.resources.pods import get_pod_key
 
 LISTED_PODS, LISTED_WORKLOADS, MAX_DOTS = 20, 50, 12
 LISTED_FINDINGS = 5

@@ -8,8 +8,14 @@ from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
-from scheduler.services.forecasts import Forecast, has_reached_end, is_forecastable, list_edits_since, peek_forecast
-from scheduler.services.requeued_pods import format_requeued_pods
+from scheduler.services.resources.requeued_pods import format_requeued_pods
+from scheduler.services.trials.forecasts import (
+    Forecast,
+    has_reached_end,
+    is_forecastable,
+    list_edits_since,
+    peek_forecast,
+)
 
 
 @dataclass

@@ -8,7 +8,7 @@ from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.manifests.admit import kind_of
 from scheduler.models import Cluster
 from scheduler.selectors.past import is_past, objects_of
-from scheduler.services.projection.tables import load_manifest
+from scheduler.services.writing.projection.tables import load_manifest
 
 
 def load_yaml(request: HttpRequest, cluster: Cluster, key: ObjectKey) -> str:

@@ -12,8 +12,8 @@ from dashboard.common.views import cluster_or_404, show
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_write
-from scheduler.services.tries import Moment, Outdated, TriedChange, try_change
+from scheduler.services.accounts.access import may_create, may_write
+from scheduler.services.trials.tries import Moment, Outdated, TriedChange, try_change
 
 
 def may_try(request: HttpRequest, cluster: Cluster) -> bool:

@@ -32,10 +32,10 @@ from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.edits import EditLog, load_edits, read_edits
 from scheduler.selectors.past import as_of, is_past
-from scheduler.services.access import may_create, may_write
-from scheduler.services.edit_marks import get_snapshot_seq
-from scheduler.services.restrictions import get_visible_clusters
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.accounts.access import may_create, may_write
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.writing.edit_marks import get_snapshot_seq
+from scheduler.services.writing.write_failures import correct_run_state
 
 ROWS_PER_PAGE = 100
 

@@ -14,7 +14,7 @@ from scheduler import store
 from scheduler.execution import live_clock
 from scheduler.models import Cluster
 from scheduler.selectors.steps import summarize_step
-from scheduler.services.access import may_write
+from scheduler.services.accounts.access import may_write
 
 
 @cluster_view

@@ -14,7 +14,7 @@ from dashboard.cycles.presenters.loading import load_cycle_view
 from dashboard.cycles.schemas import CycleView
 from scheduler.models import Cluster
 from scheduler.selectors.cycles import cycle_record
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.writing.write_failures import correct_run_state
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 16

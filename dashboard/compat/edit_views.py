@@ -23,8 +23,8 @@ from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
-from scheduler.services.requeued_pods import format_requeued_pods
-from scheduler.services.runs import run_to_end
+from scheduler.services.resources.requeued_pods import format_requeued_pods
+from scheduler.services.running.runs import run_to_end
 
 
 def _get_edit(cluster: Cluster, last_seq: int | None) -> Edit:

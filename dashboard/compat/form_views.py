@@ -27,8 +27,8 @@ from scheduler.manifests.form_wording import locate_fault
 from scheduler.models import Cluster, Node
 from scheduler.selectors.inventory import get_pools
 from scheduler.selectors.past import read_state
-from scheduler.services.addresses import sanitize_redirect
-from scheduler.services.node_changes import describe_over_capacity
+from scheduler.services.accounts.addresses import sanitize_redirect
+from scheduler.services.resources.node_changes import describe_over_capacity
 
 
 @past_form

@@ -20,7 +20,7 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
-from scheduler.services import forecasts
+from scheduler.services.trials import forecasts
 from scheduler.what_if.forecast.pairs import RunPair
 
 

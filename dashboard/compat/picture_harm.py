@@ -15,7 +15,7 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, recount_groups
 from scheduler.selectors.edit_effects import read_effects
-from scheduler.services.latest_change import find_latest_change
+from scheduler.services.edits.latest_change import find_latest_change
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import get_table
 from scheduler.what_if.tense import Tense

@@ -21,9 +21,9 @@ from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import get_remedies
-from scheduler.services import what_if
-from scheduler.services.fixes import branch_with_remedy
-from scheduler.services.undo import undo_to
+from scheduler.services.analyses import what_if
+from scheduler.services.edits.undo import undo_to
+from scheduler.services.trials.fixes import branch_with_remedy
 
 
 @require_POST

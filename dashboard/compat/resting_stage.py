@@ -19,8 +19,8 @@ from scheduler.engine.state.families import get_families
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import filter_outcome
 from scheduler.selectors.past import as_of
-from scheduler.services.edit_marks import group_commands, load_edit_marks
-from scheduler.services.latest_change import find_latest_change
+from scheduler.services.edits.latest_change import find_latest_change
+from scheduler.services.writing.edit_marks import group_commands, load_edit_marks
 from scheduler.store.cache import LRUCache
 
 _MAX_PARTS = 200  # of one command; SQLite limits the depth of a condition

@@ -16,7 +16,7 @@ from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
-from scheduler.services.restrictions import may_view_cluster
+from scheduler.services.accounts.restrictions import may_view_cluster
 
 
 def redirect_to_replay(

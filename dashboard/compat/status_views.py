@@ -18,7 +18,7 @@ from dashboard.compat.status_parts import answer_parts
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
 from scheduler.selectors.past import as_of
-from scheduler.services.access import may_write
+from scheduler.services.accounts.access import may_write
 
 
 @cluster_view

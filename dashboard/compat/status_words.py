@@ -27,7 +27,7 @@ from scheduler.selectors.edits import EditLog, number_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.refusals import is_refusal_of
 from scheduler.selectors.run_end import RunEnd
-from scheduler.services.edit_marks import group_commands
+from scheduler.services.writing.edit_marks import group_commands
 from scheduler.store.visibility import reveal_values
 
 

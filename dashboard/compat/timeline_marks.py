@@ -17,7 +17,7 @@ from dashboard.uniteddeployments.presenters.status import (
 from scheduler import store
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Event
-from scheduler.services.edit_marks import SETTING_EVENTS
+from scheduler.services.writing.edit_marks import SETTING_EVENTS
 from scheduler.store.cache import LRUCache
 
 UNITED = "UnitedDeployment/"

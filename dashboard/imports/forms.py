@@ -20,9 +20,9 @@ from scheduler.manifests.message_inputs import MAX_PASTE_BYTES, read_paste
 from scheduler.manifests.samples import BY_SLUG
 from scheduler.models import Cluster
 from scheduler.models.cluster import DNS_LABEL
-from scheduler.services.names import free_name
-from scheduler.services.restrictions import Reader, get_own_imports, may_use_name
-from scheduler.services.uploads import delete_upload, store_upload
+from scheduler.services.accounts.restrictions import Reader, get_own_imports, may_use_name
+from scheduler.services.loading.names import free_name
+from scheduler.services.loading.uploads import delete_upload, store_upload
 
 MIB = 1 << 20
 PASTED = "pasted.yaml"

@@ -4,7 +4,7 @@ from typing import Any
 
 from scheduler.engine.formatting import count
 from scheduler.models import Job
-from scheduler.services.import_jobs import TURN_STAGE, WAITING_STAGE
+from scheduler.services.loading.import_jobs import TURN_STAGE, WAITING_STAGE
 
 STEPS = (
     ("Reading", "Read the file"),

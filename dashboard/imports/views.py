@@ -27,10 +27,10 @@ from scheduler.manifests.limits import DEFAULT, MIB
 from scheduler.manifests.samples import SAMPLES
 from scheduler.models import Cluster, Job
 from scheduler.reports.message_text import build_reading_context
-from scheduler.services import import_jobs
-from scheduler.services.access import IMPORT, REPLACE
-from scheduler.services.mirrors import create_mirror
-from scheduler.services.restrictions import get_own_imports, get_visible_clusters
+from scheduler.services.accounts.access import IMPORT, REPLACE
+from scheduler.services.accounts.restrictions import get_own_imports, get_visible_clusters
+from scheduler.services.loading import import_jobs
+from scheduler.services.resources.mirrors import create_mirror
 
 ENDED = (Job.State.DONE, Job.State.FAILED, Job.State.CANCELLED)
 View = Callable[..., HttpResponseBase]

@@ -15,7 +15,7 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import find_duplicate_items
 from scheduler.engine.objects.schema import find_struct
-from scheduler.services.unlogged import UNLOGGED_KINDS
+from scheduler.services.clients.unlogged import UNLOGGED_KINDS
 
 
 def apply_object(call: Call, address: Address, body: Any) -> tuple[Manifest, int]:

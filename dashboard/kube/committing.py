@@ -14,14 +14,14 @@ from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.services import api_requests
-from scheduler.services.api_requests import Requester, Written
-from scheduler.services.commit import Busy, ReadOnly
-from scheduler.services.edit_marks import are_inert
-from scheduler.services.helm_commands import name_open_session
-from scheduler.services.own_scheduler import pause_after_rejections
-from scheduler.services.projection.tables import select_row
-from scheduler.services.runs import move_run_end, resume_run, run_live
+from scheduler.services.clients import api_requests
+from scheduler.services.clients.api_requests import Requester, Written
+from scheduler.services.clients.own_scheduler import pause_after_rejections
+from scheduler.services.edits.helm_commands import name_open_session
+from scheduler.services.running.runs import move_run_end, resume_run, run_live
+from scheduler.services.writing.commit import Busy, ReadOnly
+from scheduler.services.writing.edit_marks import are_inert
+from scheduler.services.writing.projection.tables import select_row
 
 _SESSION = re.compile(r"[\w-]{1,64}", re.ASCII)
 _NAMESPACES = Resource("Namespace", "v1", "namespaces", is_namespaced=False)

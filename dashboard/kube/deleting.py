@@ -21,9 +21,9 @@ from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.services import api_requests
-from scheduler.services.api_requests import Written
-from scheduler.services.unlogged import UNLOGGED_KINDS
+from scheduler.services.clients import api_requests
+from scheduler.services.clients.api_requests import Written
+from scheduler.services.clients.unlogged import UNLOGGED_KINDS
 
 _MAX_DELETIONS = 500
 _PODS_STAY = (

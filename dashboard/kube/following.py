@@ -41,8 +41,8 @@ from scheduler.engine.objects import get_kind, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import build_key
 from scheduler.models import Event
-from scheduler.services.edit_marks import load_snapshot_seq
-from scheduler.services.projection.changes import pod_key
+from scheduler.services.writing.edit_marks import load_snapshot_seq
+from scheduler.services.writing.projection.changes import pod_key
 from scheduler.store import EventRange
 from scheduler.store.objects import list_subjects
 

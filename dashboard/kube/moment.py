@@ -13,8 +13,8 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.services.edit_marks import load_snapshot_seq
-from scheduler.services.sql import chunks
+from scheduler.services.writing.edit_marks import load_snapshot_seq
+from scheduler.services.writing.sql import chunks
 from scheduler.store.visibility import reveal_values
 
 

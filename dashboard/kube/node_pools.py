@@ -6,7 +6,7 @@ from dashboard.kube.moment import Moment
 from scheduler.analysis.autoscaling.typeless_pools import lacks_types
 from scheduler.engine.objects import decode
 from scheduler.engine.objects.karpenter import NodePool
-from scheduler.services.api_requests import Written
+from scheduler.services.clients.api_requests import Written
 
 
 def list_pool_warnings(cluster_id: int, written: Written) -> list[str]:

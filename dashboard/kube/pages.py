@@ -13,8 +13,8 @@ from config.installation import PROGRAM
 from config.kube_address import is_kube_server_local
 from dashboard.common.views import cluster_or_404, show
 from scheduler.engine.errors import PodiumError
-from scheduler.services.kubeconfigs import create_kubeconfig
-from scheduler.services.tokens import DEFAULT_DAYS
+from scheduler.services.accounts.kubeconfigs import create_kubeconfig
+from scheduler.services.accounts.tokens import DEFAULT_DAYS
 
 
 @require_http_methods(["GET", "HEAD", "POST"])

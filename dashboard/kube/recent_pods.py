@@ -6,8 +6,8 @@ import msgspec
 
 from dashboard.kube.reading import get_place
 from dashboard.kube.stored import Entry, Place
-from scheduler.services.projection.changes import Changes, ObjectState
-from scheduler.services.projection.prepare import build_manifest
+from scheduler.services.writing.projection.changes import Changes, ObjectState
+from scheduler.services.writing.projection.prepare import build_manifest
 from scheduler.store.objects import load_object_events
 
 _MAX_BYTES = 32 << 10  # some 30 small pods; an idle watch holds them too

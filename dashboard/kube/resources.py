@@ -16,8 +16,8 @@ from scheduler.engine.objects.inert_kinds import INERT_KINDS, NAMESPACED
 from scheduler.engine.objects.kinds import TABLE, is_custom_kind
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.models import KubeObject
-from scheduler.services.definitions import load_definitions
-from scheduler.services.sql import chunks
+from scheduler.services.writing.definitions import load_definitions
+from scheduler.services.writing.sql import chunks
 
 _PATH = re.compile(
     r"(?:api/(?P<core>v1)|apis/(?P<grouped>[^/]+/[^/]+))(?:/namespaces/(?P<namespace>[^/]+)(?=/(?!status$|finalize$)))?"

@@ -12,7 +12,7 @@ from scheduler.engine import labels
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
-from scheduler.services.unlogged import UNLOGGED_KINDS
+from scheduler.services.clients.unlogged import UNLOGGED_KINDS
 
 _MAX_SELECTOR_LENGTH = 10_000
 _CLAUSE = re.compile(r"(?:\\.?|[^\\,])+", re.DOTALL)

@@ -13,11 +13,11 @@ from scheduler import store
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Event, KubeObject, Node
-from scheduler.services.history import is_in_lineage
-from scheduler.services.projection.changes import Changes
-from scheduler.services.projection.prepare import build_manifest
-from scheduler.services.projection.tables import by_namespace, table_of
-from scheduler.services.sql import BATCH, chunks
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.writing.projection.changes import Changes
+from scheduler.services.writing.projection.prepare import build_manifest
+from scheduler.services.writing.projection.tables import by_namespace, table_of
+from scheduler.services.writing.sql import BATCH, chunks
 from scheduler.store.objects import list_event_kinds, load_object_events, load_object_rows
 
 _LATEST = 2**63

@@ -18,7 +18,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Event
-from scheduler.services.sql import chunks
+from scheduler.services.writing.sql import chunks
 from scheduler.store import EventRange
 from scheduler.store.objects import OBJECT_EVENTS as OBJECT_EVENTS
 from scheduler.store.objects import summarize_changes

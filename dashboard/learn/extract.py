@@ -24,7 +24,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.models import Cluster, KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services.projection.rebuild import build_all_rows
+from scheduler.services.writing.projection.rebuild import build_all_rows
 
 TABLES = (KubeObject, Node, UnitedDeployment, Pod)
 MAKERS = select_kinds(lambda kind: kind.is_workload and kind.name not in SPREAD_OWNERS)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from dashboard.learn.lesson import Lesson, load_library
 from dashboard.learn.reading import CaseError, read_case
 from scheduler.models import Case
-from scheduler.services.restrictions import Reader, get_visible_cases
+from scheduler.services.accounts.restrictions import Reader, get_visible_cases
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 64

@@ -14,9 +14,9 @@ from dashboard.metrics.families import Numbers, build_family
 from dashboard.metrics.gauges import collect_gauges
 from dashboard.metrics.mirrors import collect_mirrors
 from scheduler.models import Cluster
-from scheduler.services.counters import read_counters
-from scheduler.services.restrictions import Reader, get_visible_clusters
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.accounts.restrictions import Reader, get_visible_clusters
+from scheduler.services.writing.counters import read_counters
+from scheduler.services.writing.write_failures import correct_run_state
 
 
 def render_metrics(user: Reader = None) -> bytes:

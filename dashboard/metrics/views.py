@@ -10,8 +10,8 @@ from prometheus_client import CONTENT_TYPE_LATEST
 from dashboard.access import may_read_imported
 from dashboard.api import get_bearer_token
 from dashboard.metrics import render_metrics
-from scheduler.services.restrictions import Reader
-from scheduler.services.tokens import PREFIX, authenticate_token
+from scheduler.services.accounts.restrictions import Reader
+from scheduler.services.accounts.tokens import PREFIX, authenticate_token
 
 UNAUTHORIZED_MESSAGE = "Send PODIUM_METRICS_TOKEN or an API token as 'Authorization: Bearer …', or log in.\n"
 

@@ -6,7 +6,7 @@ from django import forms
 from django.utils import timezone
 
 from scheduler.engine.clock import SECOND_US
-from scheduler.services.mirrors import MAX_RETENTION, MAX_SIZE_LIMIT, MIN_SIZE_LIMIT
+from scheduler.services.resources.mirrors import MAX_RETENTION, MAX_SIZE_LIMIT, MIN_SIZE_LIMIT
 
 
 class TimeForm(forms.Form):

@@ -23,10 +23,10 @@ from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import WINDOW, list_bindings, list_gaps
-from scheduler.services.access import may_create, may_delete
-from scheduler.services.addresses import sanitize_redirect
-from scheduler.services.coverage import load_input_notices
-from scheduler.services.mirrors import set_retention, set_size_limit
+from scheduler.services.accounts.access import may_create, may_delete
+from scheduler.services.accounts.addresses import sanitize_redirect
+from scheduler.services.resources.coverage import load_input_notices
+from scheduler.services.resources.mirrors import set_retention, set_size_limit
 
 LISTED_GAPS = 20
 BINDINGS_PER_PAGE = 25

@@ -26,8 +26,8 @@ from scheduler.reports.page_picture import draw_for_page
 from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.selectors.inventory import get_pools
 from scheduler.selectors.problems import get_audit
-from scheduler.services.mirrors import get_context
-from scheduler.services.pods import get_pod_key
+from scheduler.services.resources.mirrors import get_context
+from scheduler.services.resources.pods import get_pod_key
 
 LISTED_WORKLOADS = 10
 

@@ -23,8 +23,8 @@ from scheduler.reports.page_picture import draw_for_page
 from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.reports.problems import list_counters
 from scheduler.selectors.problems import get_audit, get_audit_with_warnings, get_remedies
-from scheduler.services.coverage import load_input_notices
-from scheduler.services.mirrors import get_context
+from scheduler.services.resources.coverage import load_input_notices
+from scheduler.services.resources.mirrors import get_context
 
 SIMULATED_IN_REPORT = 20
 

@@ -31,8 +31,8 @@ from scheduler.engine.profile import Profiles
 from scheduler.models import Cluster
 from scheduler.selectors.mirrors import WINDOW
 from scheduler.selectors.past import as_of
-from scheduler.services.access import may_write
-from scheduler.services.what_if import submit_question
+from scheduler.services.accounts.access import may_write
+from scheduler.services.analyses.what_if import submit_question
 from scheduler.what_if.question import DEFAULT_RESTARTS
 
 MEANWHILE = "changed by another user since you opened this page. Nothing was saved. Your edits are kept below: "

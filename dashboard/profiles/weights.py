@@ -18,11 +18,11 @@ from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.services.commit import Committed
-from scheduler.services.profiles import update_configuration
-from scheduler.services.purposes import Purpose, Target
-from scheduler.services.reruns import edit_at
-from scheduler.services.tries import TriedChange
+from scheduler.services.edits.purposes import Purpose, Target
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.resources.profiles import update_configuration
+from scheduler.services.trials.tries import TriedChange
+from scheduler.services.writing.commit import Committed
 
 _MAX_NAMED_WEIGHTS = 2
 

@@ -21,8 +21,8 @@ from scheduler.engine.objects import api_kind
 from scheduler.manifests.list_writer import write_yaml
 from scheduler.manifests.sensitive import mask_values
 from scheduler.selectors.history import Position
-from scheduler.services.coverage import load_record
-from scheduler.services.past import objects_at
+from scheduler.services.resources.coverage import load_record
+from scheduler.services.writing.past import objects_at
 from scheduler.store import keep_summaries
 from scheduler.store.visibility import limit_values
 

@@ -11,7 +11,7 @@ from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.past import as_of
-from scheduler.services.history import is_in_lineage
+from scheduler.services.edits.history import is_in_lineage
 
 _MAX_STEPS = 1_000
 _MAX_NODE_STEPS = 100_000

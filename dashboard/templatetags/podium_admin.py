@@ -17,8 +17,8 @@ from scheduler.admin.drawer import build_object_id
 from scheduler.admin.summaries import summarize_fields
 from scheduler.engine.formatting import capitalize
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services.access import may_create, may_use_admin, may_write
-from scheduler.services.restrictions import Reader, may_use_name
+from scheduler.services.accounts.access import may_create, may_use_admin, may_write
+from scheduler.services.accounts.restrictions import Reader, may_use_name
 
 register = template.Library()
 register.filter("can_use_admin", may_use_admin)

@@ -45,11 +45,11 @@ from scheduler.models import Cluster, UnitedDeployment
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.selectors.reconciles import locate_reconcile
-from scheduler.services.access import may_write
-from scheduler.services.objects import Edit, change_manifests
-from scheduler.services.purposes import Purpose, Target
-from scheduler.services.reruns import NotNow
-from scheduler.services.tries import TriedChange
+from scheduler.services.accounts.access import may_write
+from scheduler.services.edits.purposes import Purpose, Target
+from scheduler.services.edits.reruns import NotNow
+from scheduler.services.resources.objects import Edit, change_manifests
+from scheduler.services.trials.tries import TriedChange
 
 EXPORTED = ("name", "namespace", "labels", "annotations")
 _NOT_LINKED = ("open", "tab", "sums", "scale")

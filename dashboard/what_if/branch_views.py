@@ -22,10 +22,10 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.edit_effects import read_effects
 from scheduler.selectors.edit_warnings import list_edit_warnings
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
-from scheduler.services.forecasts import is_forecastable, list_edits_since
-from scheduler.services.restrictions import get_visible_clusters
-from scheduler.services.settling import MAX_STEPS
-from scheduler.services.withholding import screen_job, screen_outcome
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.accounts.withholding import screen_job, screen_outcome
+from scheduler.services.trials.forecasts import is_forecastable, list_edits_since
+from scheduler.services.writing.settling import MAX_STEPS
 from scheduler.what_if.comparison import awaits_controllers, compare_states, compare_with_settled
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.question import Question

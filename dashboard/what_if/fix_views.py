@@ -26,14 +26,14 @@ from scheduler.models import Cluster
 from scheduler.reports.what_if_page import FixRow
 from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import get_audit, get_remedies
-from scheduler.services.fixes import (
+from scheduler.services.resources.mirrors import get_context
+from scheduler.services.trials.fixes import (
     build_fix_change,
     find_placement_remedy,
     find_pod_remedy,
     simulate_remedy,
 )
-from scheduler.services.mirrors import get_context
-from scheduler.services.tries import Outdated, TriedChange
+from scheduler.services.trials.tries import Outdated, TriedChange
 from scheduler.what_if.result import SuggestedFix
 
 

@@ -16,7 +16,7 @@ from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.manifests.text import decode_text
-from scheduler.services.what_if import MAX_TEXT_BYTES
+from scheduler.services.analyses.what_if import MAX_TEXT_BYTES
 from scheduler.what_if.question import DEFAULT_RESTARTS, Question
 
 _METHODS = {

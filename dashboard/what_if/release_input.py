@@ -12,7 +12,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.manifests.excerpts import MAX_EXCERPTS, excerpts
 from scheduler.manifests.file_errors import InputProblem
 from scheduler.manifests.sources import Source
-from scheduler.services.what_if import MAX_TEXT_BYTES
+from scheduler.services.analyses.what_if import MAX_TEXT_BYTES
 
 
 class ReleaseInput(NamedTuple):

@@ -29,13 +29,13 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.profile_comparison import export_profile
 from scheduler.reports.what_if_report import render_report
 from scheduler.selectors.edits import load_edits
-from scheduler.services import what_if
-from scheduler.services.access import may_delete, may_write
-from scheduler.services.restrictions import get_visible_clusters
-from scheduler.services.tries import TriedChange
-from scheduler.services.what_if_cases import build_case_change, build_suggested_change, has_case
-from scheduler.services.what_if_storage import MAX_STORED_JOBS
-from scheduler.services.withholding import screen_job
+from scheduler.services.accounts.access import may_delete, may_write
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.accounts.withholding import screen_job
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_storage import MAX_STORED_JOBS
+from scheduler.services.trials.tries import TriedChange
+from scheduler.services.trials.what_if_cases import build_case_change, build_suggested_change, has_case
 from scheduler.what_if.question import OPTIONS, Question
 from scheduler.what_if.result import Result
 

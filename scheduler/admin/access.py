@@ -13,8 +13,8 @@ from scheduler.admin.users import AccountAdmin
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.models.access import Ancestor, ApiToken, Restriction
-from scheduler.services.access import may_restrict
-from scheduler.services.tokens import revoke_tokens
+from scheduler.services.accounts.access import may_restrict
+from scheduler.services.accounts.tokens import revoke_tokens
 
 
 class RestrictionForm(forms.ModelForm):  # type: ignore[type-arg]

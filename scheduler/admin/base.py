@@ -33,12 +33,12 @@ from scheduler.manifests.admit import kind_of
 from scheduler.models.objects import ObjectModel
 from scheduler.models.protection import refuse_dangling_keys
 from scheduler.services import objects_delete
-from scheduler.services.access import may_view_sensitive
-from scheduler.services.dependents import count_by_kind, find_dependents
-from scheduler.services.history import edit_undo, versions
-from scheduler.services.objects import ObjectModified, save_objects
-from scheduler.services.projection.tables import select_row
-from scheduler.services.write_warnings import describe_api_refusal
+from scheduler.services.accounts.access import may_view_sensitive
+from scheduler.services.clients.write_warnings import describe_api_refusal
+from scheduler.services.edits.history import edit_undo, versions
+from scheduler.services.resources.dependents import count_by_kind, find_dependents
+from scheduler.services.resources.objects import ObjectModified, save_objects
+from scheduler.services.writing.projection.tables import select_row
 
 YAML: tuple[str, Any] = ("YAML", {"fields": ("manifest", "base", "drawn"), "classes": ("yaml",)})
 

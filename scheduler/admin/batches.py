@@ -16,7 +16,7 @@ from scheduler.manifests.reading import about
 from scheduler.manifests.sensitive import restore_values
 from scheduler.models import Cluster
 from scheduler.selectors.past import build_past_rows
-from scheduler.services.projection.tables import load_manifests, table_of
+from scheduler.services.writing.projection.tables import load_manifests, table_of
 
 
 @dataclass

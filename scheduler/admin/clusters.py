@@ -35,8 +35,8 @@ from scheduler.manifests.limits import MIB
 from scheduler.manifests.starter import STARTER_CLASS, STARTER_SIZE, STARTER_ZONES, build_starter_class
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
-from scheduler.services.names import free_name
-from scheduler.services.restrictions import check_cluster_name, get_visible_clusters
+from scheduler.services.accounts.restrictions import check_cluster_name, get_visible_clusters
+from scheduler.services.loading.names import free_name
 
 PARTS = (("node", "nodes"), ("pod", "pods"), ("kubeobject", "other objects"))
 _ADD_NODE = "scheduler.add_node"

@@ -13,7 +13,7 @@ from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import number_edits
-from scheduler.services.forecasts import list_edits_since
+from scheduler.services.trials.forecasts import list_edits_since
 
 
 def render_edit_buttons(events: Iterable[Event], next_url: str) -> dict[int, SafeString]:

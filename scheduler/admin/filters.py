@@ -6,7 +6,7 @@ from typing import Any
 from django.contrib.admin import AllValuesFieldListFilter, ChoicesFieldListFilter, RelatedFieldListFilter
 
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.accounts.restrictions import get_visible_clusters
 
 CLUSTER = "cluster__id__exact"
 

@@ -42,9 +42,9 @@ from scheduler.manifests.paths import Path, dotted, found, put
 from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.models import Cluster
 from scheduler.selectors.past import read_state
-from scheduler.services import merge
-from scheduler.services.node_changes import MAX_CLONES, new_names
-from scheduler.services.workloads import explain_replica_override
+from scheduler.services.resources.node_changes import MAX_CLONES, new_names
+from scheduler.services.resources.workloads import explain_replica_override
+from scheduler.services.writing import merge
 from scheduler.store.visibility import reveal_values
 
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime

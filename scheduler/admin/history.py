@@ -11,7 +11,7 @@ from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import remove_managers
 from scheduler.manifests.sensitive import mask_values
-from scheduler.services.history import Version
+from scheduler.services.edits.history import Version
 
 MAX_LINES = 300
 SHOWN = 50

@@ -19,8 +19,8 @@ from scheduler.admin.origin import EVERY_ROW, FILTERS, build_preserved_query
 from scheduler.engine.formatting import count
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
-from scheduler.services.access import may_view_sensitive
-from scheduler.services.restrictions import get_hidden_clusters, get_visible_clusters
+from scheduler.services.accounts.access import may_view_sensitive
+from scheduler.services.accounts.restrictions import get_hidden_clusters, get_visible_clusters
 
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
     ModelAdmin = admin.ModelAdmin[Any]

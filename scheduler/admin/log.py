@@ -21,8 +21,8 @@ from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cycle.decision import Outcome
 from scheduler.engine.events import EventPayload
 from scheduler.models import Checkpoint, Event, Job, QueueEntry
-from scheduler.services.access import mask_for_user, may_write
-from scheduler.services.restrictions import get_visible_jobs
+from scheduler.services.accounts.access import mask_for_user, may_write
+from scheduler.services.accounts.restrictions import get_visible_jobs
 
 
 class KindFilter(admin.SimpleListFilter):

@@ -11,7 +11,7 @@ from scheduler.admin.moments import build_moment_query
 from scheduler.admin.origin import FILTERS
 from scheduler.engine.objects import select_kinds
 from scheduler.models import Cluster, KubeObject
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.accounts.restrictions import get_visible_clusters
 
 GROUP = "group"
 

@@ -27,8 +27,8 @@ from scheduler.engine.values.taints import format_taint
 from scheduler.models import Cluster, Node
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.services import nodes_cordon, nodes_drain, objects_change
-from scheduler.services.commit import Committed
-from scheduler.services.node_changes import node_clone
+from scheduler.services.resources.node_changes import node_clone
+from scheduler.services.writing.commit import Committed
 from scheduler.what_if.preview import EvictionPreview, LandingStatus
 
 FATES: dict[Fate, str] = {

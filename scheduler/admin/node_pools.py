@@ -9,7 +9,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.form_wording import locate_fault
 from scheduler.manifests.starter import build_starter_node, read_node_size
-from scheduler.services.node_changes import MAX_CLONES
+from scheduler.services.resources.node_changes import MAX_CLONES
 
 
 class NodePoolRows(ListRows):

@@ -36,7 +36,7 @@ from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.drafts import choose_name, derive_hostname
 from scheduler.manifests.paths import found, list_mappings, put
 from scheduler.models import Cluster, Node
-from scheduler.services.node_changes import describe_over_capacity
+from scheduler.services.resources.node_changes import describe_over_capacity
 
 _LABELS = ("metadata", "labels")
 

@@ -7,7 +7,7 @@ from django.http import HttpRequest
 from django.urls import Resolver404, resolve, reverse
 
 from scheduler.admin.moments import build_moment_query
-from scheduler.services.addresses import sanitize_redirect, strip_base_path
+from scheduler.services.accounts.addresses import sanitize_redirect, strip_base_path
 
 NEXT = "next"
 FILTERS = "_changelist_filters"

@@ -18,10 +18,10 @@ from django.db.models import Model
 from scheduler import store
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
-from scheduler.services.projection import PROJECTED, prepare
-from scheduler.services.projection.rebuild import read_changes
-from scheduler.services.projection.row_ids import RowIds
-from scheduler.services.sql import chunks, columns_of, identity_of, values_of
+from scheduler.services.writing.projection import PROJECTED, prepare
+from scheduler.services.writing.projection.rebuild import read_changes
+from scheduler.services.writing.projection.row_ids import RowIds
+from scheduler.services.writing.sql import chunks, columns_of, identity_of, values_of
 from scheduler.store.cache import LRUCache
 
 _MAX_OBJECTS = 5_000  # each query of a list parses all rows of its table

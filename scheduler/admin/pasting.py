@@ -10,7 +10,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.file_errors import InputProblem
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.sources import Source
-from scheduler.services.apply import LIMITS, MISPLACED_CONFIGURATION, check_objects
+from scheduler.services.resources.apply import LIMITS, MISPLACED_CONFIGURATION, check_objects
 
 
 class ManifestField(YamlField):

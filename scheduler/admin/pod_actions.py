@@ -19,7 +19,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
 from scheduler.models import Pod
-from scheduler.services.pods import pods_activate, pods_clone, pods_requeue
+from scheduler.services.resources.pods import pods_activate, pods_clone, pods_requeue
 
 Rows = models.QuerySet[Pod]
 

@@ -28,7 +28,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.drafts import choose_name, draft_pod_spec
 from scheduler.models import Event, Pod, QueueEntry
 from scheduler.selectors.cycle_numbers import count_in_run
-from scheduler.services.projection.tables import table_of
+from scheduler.services.writing.projection.tables import table_of
 
 CONTAINERS = ("spec", "containers")
 SHOWN = re.compile(r"spec\.containers(\[\d+\](\.(name|image|resources\.requests\b.*))?)?")

@@ -16,10 +16,10 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
-from scheduler.services.forecasts import load_unsimulated
-from scheduler.services.remaining_steps import load_snapshot_facts
-from scheduler.services.settling import MAX_STEPS
-from scheduler.services.withholding import WITHHELD_OUTCOME, outcome_reads_values
+from scheduler.services.accounts.withholding import WITHHELD_OUTCOME, outcome_reads_values
+from scheduler.services.trials.forecasts import load_unsimulated
+from scheduler.services.writing.remaining_steps import load_snapshot_facts
+from scheduler.services.writing.settling import MAX_STEPS
 from scheduler.store.visibility import are_values_hidden, reveal_values
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit

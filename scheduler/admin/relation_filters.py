@@ -17,7 +17,7 @@ from scheduler.engine.objects.kinds import api_kind, build_key, kind_of
 from scheduler.engine.state.owner_chains import list_owners
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.accounts.restrictions import get_visible_clusters
 
 _MAX_WORKLOADS = 30  # about the height of a page of pods
 

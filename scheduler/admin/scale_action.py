@@ -14,7 +14,7 @@ from scheduler.admin.undoing import record_commit
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, select_kinds
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.resources.workloads import workloads_scale
 
 SCALED = select_kinds(lambda kind: kind.scales)
 

@@ -8,9 +8,9 @@ from django.utils.safestring import SafeString
 from scheduler.admin.origin import origin
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services.access import may_write
-from scheduler.services.commit import Committed
-from scheduler.services.requeued_pods import format_requeued_pods
+from scheduler.services.accounts.access import may_write
+from scheduler.services.resources.requeued_pods import format_requeued_pods
+from scheduler.services.writing.commit import Committed
 
 Stretch = tuple[int, int]
 

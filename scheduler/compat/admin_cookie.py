@@ -7,7 +7,7 @@ from django.urls import reverse
 from scheduler.admin.navigation import find_current_cluster
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.accounts.restrictions import get_visible_clusters
 
 _COOKIE = "podium_admin_cluster"
 

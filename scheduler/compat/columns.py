@@ -3,7 +3,7 @@
 from scheduler.engine.objects import ObjectMeta, Pod
 from scheduler.engine.objects.pod_status import format_status
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
-from scheduler.services.projection.columns import build_pod_columns
+from scheduler.services.writing.projection.columns import build_pod_columns
 
 ZONE_LABELS = (ZONE, OLD_ZONE)
 FINISHED = {"Succeeded": "Completed", "Failed": "Failed"}

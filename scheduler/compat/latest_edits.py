@@ -1,4 +1,4 @@
-"""Deprecated: finds and names the latest edit of a run. Use `services.latest_change` and `edit_summaries`."""
+"""Deprecated: finds and names the latest edit of a run. Use `services.edits.latest_change` and `edit_summaries`."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -6,12 +6,12 @@ from typing import NamedTuple
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
-from scheduler.services.edit_wording import Change, Update, describe_edits
-from scheduler.services.forecasts import peek_pair
-from scheduler.services.history import is_in_lineage
-from scheduler.services.latest_change import find_latest_change
-from scheduler.services.update_summaries import summarize_update
+from scheduler.services.edits.edit_wording import Change, Update, describe_edits
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.edits.latest_change import find_latest_change
+from scheduler.services.edits.update_summaries import summarize_update
+from scheduler.services.trials.forecasts import peek_pair
+from scheduler.services.writing.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
 
 
 class _StartEvents(NamedTuple):

@@ -15,7 +15,7 @@ from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services.purposes import Target, read_purpose
+from scheduler.services.edits.purposes import Target, read_purpose
 
 _ON_NODES, _PENDING = ("is on a node", "are on nodes"), ("is still Pending", "are still Pending")
 _SHORT, _GONE = ("is short of pods", "are short of pods"), ("has no pod left", "have no pods left")

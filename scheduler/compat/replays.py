@@ -14,11 +14,11 @@ from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
 from scheduler.models import Cluster
 from scheduler.models.replay import Replay
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.branch import BranchEdit, cluster_branch
-from scheduler.services.clusters import cluster_delete
-from scheduler.services.commit import write
-from scheduler.services.settling import MAX_STEPS
-from scheduler.services.what_if import read_case, unmask_case
+from scheduler.services.analyses.what_if import read_case, unmask_case
+from scheduler.services.loading.branch import BranchEdit, cluster_branch
+from scheduler.services.resources.clusters import cluster_delete
+from scheduler.services.writing.commit import write
+from scheduler.services.writing.settling import MAX_STEPS
 from scheduler.what_if.run import Step
 
 

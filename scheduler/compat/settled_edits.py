@@ -15,11 +15,11 @@ from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
 from scheduler.models.transactions import write_atomically
-from scheduler.services.commit import apply_events, check_writable, write
-from scheduler.services.forecasts import load_unsimulated
-from scheduler.services.projection.tables import load_manifest
-from scheduler.services.settling import MAX_STEPS
-from scheduler.services.undo import check_paused
+from scheduler.services.edits.undo import check_paused
+from scheduler.services.trials.forecasts import load_unsimulated
+from scheduler.services.writing.commit import apply_events, check_writable, write
+from scheduler.services.writing.projection.tables import load_manifest
+from scheduler.services.writing.settling import MAX_STEPS
 
 _CHANGED = "The cluster changed during the run, so its result was not kept."
 

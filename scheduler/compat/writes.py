@@ -16,7 +16,7 @@ from scheduler.engine.validation.services import ServiceFields
 from scheduler.engine.validation.structs import validate_struct
 from scheduler.engine.validation.structs.fields import check_port
 from scheduler.engine.validation.templates import TemplateSpec
-from scheduler.services.refusals import word_errors
+from scheduler.services.clients.refusals import word_errors
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.releases.claims import store_claim_size
 from scheduler.what_if.releases.merge import Ownership, merge_object

@@ -25,7 +25,7 @@ from scheduler.management.workspaces import create_workspace, remove_abandoned_w
 from scheduler.manifests.reading import Progress
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
-from scheduler.services.roles import ROLES
+from scheduler.services.accounts.roles import ROLES
 
 STREAM = "-"
 RESTORED = "Paused by restoring a backup."

@@ -24,10 +24,10 @@ from scheduler.management.migration_state import not_migrated
 from scheduler.manifests.demo import DEMO_NAME
 from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.models import Cluster
-from scheduler.services.imports import DEMOS, demo_create
-from scheduler.services.login_links import create_token
-from scheduler.services.production_demo import create_production
-from scheduler.services.projection.new_columns import has_pending_rebuilds
+from scheduler.services.accounts.login_links import create_token
+from scheduler.services.loading.imports import DEMOS, demo_create
+from scheduler.services.loading.production_demo import create_production
+from scheduler.services.writing.projection.new_columns import has_pending_rebuilds
 
 ADMIN = "admin"
 PASSWORD_BYTES = 9  # 12 characters

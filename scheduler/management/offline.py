@@ -368,8 +368,8 @@ def read_stored(
     from scheduler.selectors.edit_warnings import load_edit_warnings
     from scheduler.selectors.placement_record import load_placement_records
     from scheduler.selectors.problems import get_observed_us, load_provenance
-    from scheduler.services.coverage import complete_settings
-    from scheduler.services.mirrors import get_context
+    from scheduler.services.resources.coverage import complete_settings
+    from scheduler.services.resources.mirrors import get_context
 
     cluster = cluster_named(name)
     _, stored = store.borrow(cluster.pk, cluster.seq)

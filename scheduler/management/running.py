@@ -12,7 +12,7 @@ from scheduler.models import Cluster
 from scheduler.runner import lease
 from scheduler.runner.run import Run
 from scheduler.services import Busy
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.writing.write_failures import correct_run_state
 
 SHOWN = 20
 POLL_SECONDS = 0.2

@@ -7,7 +7,7 @@ from django.conf import settings
 
 from config.hosts import is_loopback
 from config.installation import BASE_DIR, PROGRAM
-from scheduler.services.login_links import LIFETIME_MINUTES
+from scheduler.services.accounts.login_links import LIFETIME_MINUTES
 
 
 def welcome(address: str, password: str | None, seconds: float, token: str = "") -> Iterator[str]:

@@ -11,7 +11,7 @@ from django.db import DatabaseError, connections
 from config.installation import build_command
 from scheduler.execution import presence
 from scheduler.management.supervisor import Child, Supervisor
-from scheduler.services import what_if_tasks
+from scheduler.services.analyses import what_if_tasks
 
 log = logging.getLogger(__name__)
 

@@ -10,7 +10,7 @@ from scheduler.manifests.events import is_older, normalize_event
 from scheduler.manifests.live.lists import Resource, build_manifest
 from scheduler.manifests.redaction import get_digest_secret, list_kept_annotations, redact_manifest
 from scheduler.manifests.stored_priority import fill_unset_priority
-from scheduler.services.projection.columns import kubelet_version
+from scheduler.services.writing.projection.columns import kubelet_version
 
 REPEAT_US = 300 * SECOND_US  # a repeated Event is stored again only this often
 

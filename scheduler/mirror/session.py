@@ -19,8 +19,8 @@ from scheduler.mirror.source import Source
 from scheduler.mirror.streams import Stream
 from scheduler.mirror.writer import Writer
 from scheduler.models.mirror import STALE_AFTER, Mirror
-from scheduler.services.mirrors import begin_history, save_progress
-from scheduler.services.retention import limit_history, prune_history
+from scheduler.services.loading.retention import limit_history, prune_history
+from scheduler.services.resources.mirrors import begin_history, save_progress
 
 TICK_SECONDS = 0.1
 SETTLE_SECONDS = 0.05  # how long a change waits for earlier ones on other connections

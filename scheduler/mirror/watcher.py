@@ -18,7 +18,7 @@ from scheduler.mirror.session import TICK_SECONDS, Session
 from scheduler.mirror.source import OtherCluster, Source, StoppedError
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
-from scheduler.services import mirrors
+from scheduler.services.resources import mirrors
 
 RETRY_SECONDS = 1.0
 MAX_LOGIN_RETRY_SECONDS = 30.0

@@ -28,9 +28,9 @@ from scheduler.mirror.inbox import BATCH_SIZE, Change, Cursor, Listing, Received
 from scheduler.mirror.queues import infer_queue
 from scheduler.mirror.recorder import Recorder
 from scheduler.models.mirror import Mirror
-from scheduler.services.commit import write_observed
-from scheduler.services.mirrors import save_progress
-from scheduler.services.projection.tables import load_manifests
+from scheduler.services.resources.mirrors import save_progress
+from scheduler.services.writing.commit import write_observed
+from scheduler.services.writing.projection.tables import load_manifests
 
 logger = logging.getLogger(__name__)
 Update = tuple[ObjectKey, Manifest | None, float]

@@ -7,7 +7,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.deadlines import get_next_deadline_us
 from scheduler.models import Cluster
-from scheduler.services.runs import resume_run
+from scheduler.services.running.runs import resume_run
 
 
 class AwaitedDeadline(NamedTuple):

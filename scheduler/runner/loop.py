@@ -18,8 +18,9 @@ from scheduler.models import Cluster
 from scheduler.runner import lease
 from scheduler.runner.deadlines import AwaitedDeadline, resume_for_deadline
 from scheduler.runner.run import LONGEST_SLEEP_SECONDS, Run
-from scheduler.services import Busy, run_pause, write_failures
-from scheduler.services.notifications import publish
+from scheduler.services import Busy, run_pause
+from scheduler.services.writing import write_failures
+from scheduler.services.writing.notifications import publish
 from scheduler.store import keep_summaries
 
 log = logging.getLogger(__name__)

@@ -20,10 +20,10 @@ from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import WorkloadGroup
 from scheduler.selectors.edit_effects import read_effects
 from scheduler.selectors.end_causes import describe_waiting, join_causes
-from scheduler.services.edit_marks import group_commands
-from scheduler.services.latest_change import MAX_CHANGE_EVENTS
-from scheduler.services.purposes import read_purpose
-from scheduler.services.remaining_steps import has_run_ended
+from scheduler.services.edits.latest_change import MAX_CHANGE_EVENTS
+from scheduler.services.edits.purposes import read_purpose
+from scheduler.services.writing.edit_marks import group_commands
+from scheduler.services.writing.remaining_steps import has_run_ended
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.assessment import find_shortfall
 from scheduler.what_if.edit_assessment import list_written_keys

@@ -9,8 +9,8 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import WorkloadGroup
-from scheduler.services.forecasts import MAX_SAVED_OWNERS, has_reached_end
-from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
+from scheduler.services.accounts.withholding import WITHHELD_OUTCOME, screen_outcome
+from scheduler.services.trials.forecasts import MAX_SAVED_OWNERS, has_reached_end
 
 
 class EditEffects(NamedTuple):

@@ -15,10 +15,10 @@ from scheduler.engine.state.listing import is_hand_written
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits, select_warned
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.forecasts import load_unsimulated
-from scheduler.services.history import is_in_lineage
-from scheduler.services.withholding import screen_outcome
+from scheduler.services.accounts.withholding import screen_outcome
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.trials.forecasts import load_unsimulated
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.unchecked import judge_earlier_edit

@@ -8,12 +8,12 @@ from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
-from scheduler.services.edit_marks import EditMark, get_snapshot_seq, group_commands, load_edit_marks
-from scheduler.services.edit_wording import Change, describe_edit
-from scheduler.services.history import is_in_lineage
-from scheduler.services.latest_change import LatestChange, find_latest_change, select_kept
-from scheduler.services.reversals import Reversal, find_reversal
-from scheduler.services.withholding import screen_outcome
+from scheduler.services.accounts.withholding import screen_outcome
+from scheduler.services.edits.edit_wording import Change, describe_edit
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.edits.latest_change import LatestChange, find_latest_change, select_kept
+from scheduler.services.edits.reversals import Reversal, find_reversal
+from scheduler.services.writing.edit_marks import EditMark, get_snapshot_seq, group_commands, load_edit_marks
 from scheduler.store.clusters import load_edit_rows
 from scheduler.what_if.edit_outcome import EditOutcome
 

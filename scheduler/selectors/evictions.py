@@ -8,7 +8,7 @@ from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
-from scheduler.services.coverage import list_unlogged_omissions
+from scheduler.services.resources.coverage import list_unlogged_omissions
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.preview import EvictionPreview, build_unknown_preview, simulate_evictions
 from scheduler.what_if.run import Progress

@@ -13,9 +13,9 @@ from scheduler.analysis.stepping import is_same_instant, is_visible
 from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached, ProfileChanged
 from scheduler.models import Cluster
-from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
-from scheduler.services.latest_change import skip_inert_edits
-from scheduler.services.starts import find_start_seq
+from scheduler.services.edits.latest_change import skip_inert_edits
+from scheduler.services.edits.starts import find_start_seq
+from scheduler.services.writing.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
 from scheduler.store.cache import LRUCache
 from scheduler.store.log import find_run_end
 

@@ -13,8 +13,8 @@ from scheduler.analysis.lives.run_list import RunList
 from scheduler.models import Cluster
 from scheduler.models.transactions import PendingWrite, find_pending_write, is_in_effect
 from scheduler.selectors.history import RecordedRun, find_run
-from scheduler.services.edit_marks import load_edit_marks
-from scheduler.services.latest_change import list_effective_commands, select_kept
+from scheduler.services.edits.latest_change import list_effective_commands, select_kept
+from scheduler.services.writing.edit_marks import load_edit_marks
 from scheduler.store.cache import LRUCache
 from scheduler.store.queries import keep_rows
 

@@ -16,10 +16,10 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Node, Pod
-from scheduler.services.past import objects_at
-from scheduler.services.projection import prepare
-from scheduler.services.projection.changes import Changes
-from scheduler.services.projection.rebuild import read_changes, read_object_events
+from scheduler.services.writing.past import objects_at
+from scheduler.services.writing.projection import prepare
+from scheduler.services.writing.projection.changes import Changes
+from scheduler.services.writing.projection.rebuild import read_changes, read_object_events
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 4

@@ -17,10 +17,10 @@ from scheduler.engine.state.nodes import list_blocked_pods
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.services.changed_fields import make_plain
-from scheduler.services.history import is_in_lineage
-from scheduler.services.latest_change import find_latest_change
-from scheduler.services.refused_evictions import RefusedEvictions, is_latest_command, read_refused_evictions
+from scheduler.services.clients.refused_evictions import RefusedEvictions, is_latest_command, read_refused_evictions
+from scheduler.services.edits.changed_fields import make_plain
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.edits.latest_change import find_latest_change
 from scheduler.store.cache import LRUCache
 from scheduler.store.clusters import load_edit_rows
 from scheduler.store.visibility import reveal_values

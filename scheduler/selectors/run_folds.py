@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from typing import Generic, NamedTuple, TypeVar
 
 from scheduler import store
-from scheduler.services.history import is_in_lineage
+from scheduler.services.edits.history import is_in_lineage
 from scheduler.store.cache import LRUCache
 from scheduler.store.summary import get_summary
 from scheduler.store.visibility import reveal_values

@@ -9,8 +9,8 @@ from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, Event
 from scheduler.selectors.lives import reading_lives
-from scheduler.services.actors import SCHEDULER_SUFFIX
-from scheduler.services.latest_change import find_latest_change
+from scheduler.services.edits.latest_change import find_latest_change
+from scheduler.services.writing.actors import SCHEDULER_SUFFIX
 
 
 class Losses(NamedTuple):

@@ -50,7 +50,7 @@ from scheduler.engine.simulation.until import QUEUE_LABELS
 from scheduler.engine.state.deadlines import passes_deadline
 from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER, KARPENTER
 from scheduler.engine.workloads.in_place import is_in_place_patch
-from scheduler.services.edit_wording import describe_carried_edit, pluralize_kind
+from scheduler.services.edits.edit_wording import describe_carried_edit, pluralize_kind
 
 NOTABLE_WAIT_US = SECOND_US // 2
 FindStretch = Callable[[str, int], Stretch | None]

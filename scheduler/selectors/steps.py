@@ -35,10 +35,10 @@ from scheduler.selectors.step_wording import (
     describe_events,
     split_description,
 )
-from scheduler.services.cycles import find_next_phase
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.remaining_steps import load_snapshot_facts, recall_failures
-from scheduler.services.steps import has_ended
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.running.cycles import find_next_phase
+from scheduler.services.running.steps import has_ended
+from scheduler.services.writing.remaining_steps import load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
 
 _MAX_QUICK_ROWS = 200

@@ -26,8 +26,8 @@ from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects, read_effec
 from scheduler.selectors.edits import EditLog
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.run_end import RunEnd
-from scheduler.services.purposes import list_targets
-from scheduler.services.withholding import screen_outcome
+from scheduler.services.accounts.withholding import screen_outcome
+from scheduler.services.edits.purposes import list_targets
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.edit_outcome import EditOutcome

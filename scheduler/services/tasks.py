@@ -6,9 +6,9 @@ import threading
 from celery import shared_task
 
 from config.installation import build_command
-from scheduler.services.import_jobs import TASK, is_small, job_run
-from scheduler.services.what_if_tasks import TASK as WHAT_IF_TASK
-from scheduler.services.what_if_tasks import run_next_task
+from scheduler.services.analyses.what_if_tasks import TASK as WHAT_IF_TASK
+from scheduler.services.analyses.what_if_tasks import run_next_task
+from scheduler.services.loading.import_jobs import TASK, is_small, job_run
 
 
 @shared_task(name=WHAT_IF_TASK, ignore_result=True, acks_late=False)  # type: ignore[untyped-decorator]

@@ -28,7 +28,7 @@ def _prepare_save(steps: int) -> _Action:
     from dashboard.saved_runs.document import FileOptions, write_pieces
     from dashboard.saved_runs.extent import choose_extent
     from scheduler import services
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     tour = DEMOS["tour"](f"save-{steps}")
     for _ in range(steps):
@@ -59,7 +59,7 @@ def _prepare_frames(steps: int) -> _Action:
     from dashboard.board.frames.schemas import Rights, View
     from scheduler import services
     from scheduler.models import Cluster
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "example.org/main:1"}]}
     template = {"metadata": {"annotations": {"podium.dev/duration": "5s"}}, "spec": pod}
@@ -85,7 +85,7 @@ def _prepare_frames(steps: int) -> _Action:
 
 def _prepare_writes(count: int) -> _Action:
     from scheduler.models import Node
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     cluster = DEMOS["lab"](f"writes-{count}")
 
@@ -98,7 +98,7 @@ def _prepare_writes(count: int) -> _Action:
 
 
 def _prepare_diagnosis(number: int) -> _Action:
-    from scheduler.services.imports import DEMOS
+    from scheduler.services.loading.imports import DEMOS
 
     names, output = [DEMOS[demo](f"fixes-{demo}-{number}").name for demo in ("tour", "demo")], io.StringIO()
 

@@ -21,8 +21,8 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.state.disruption import is_ready
 from scheduler.management import simulating
 from scheduler.runner import Runner
-from scheduler.services.branch import BranchEdit
-from scheduler.services.projection import differences
+from scheduler.services.loading.branch import BranchEdit
+from scheduler.services.writing.projection import differences
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Question

@@ -13,8 +13,8 @@ from scheduler.management.offline_command import OfflineCommand
 from scheduler.models import Cluster, Job
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.import_jobs import job_run
-from scheduler.services.mirrors import create_mirror
+from scheduler.services.loading.import_jobs import job_run
+from scheduler.services.resources.mirrors import create_mirror
 from scheduler.what_if.question import Question
 from tests.autoscaler_inputs import a_machine, a_pool, a_status, encode, zone_nodes
 from tests.dashboard.imports.import_page import home, sent  # noqa: F401

@@ -10,8 +10,8 @@ from scheduler import services, store
 from scheduler.analysis.health import Health
 from scheduler.analysis.workloads import is_workload
 from scheduler.manifests.sources import Source
-from scheduler.services import forecasts
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
+from scheduler.services.trials import forecasts
 from scheduler.what_if.assessment import list_all_workloads
 from scheduler.what_if.result import merge_by_owner
 from tests.agreement.count_cases import (

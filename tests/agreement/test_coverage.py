@@ -10,8 +10,8 @@ from scheduler.engine.objects.kinds import STORED_KINDS
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
 from scheduler.models.mirror import Mirror
-from scheduler.services.mirrors import create_mirror
-from scheduler.services.retention import prune_history
+from scheduler.services.loading.retention import prune_history
+from scheduler.services.resources.mirrors import create_mirror
 from tests.agreement.served_cluster import BUDGETS, DRAIN, SPREADS, build_objects, drain, save, serve
 from tests.agreement.what_if_entry_points import ask_everywhere
 from tests.dashboard.roles import ApiClient

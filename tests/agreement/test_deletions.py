@@ -10,7 +10,7 @@ from scheduler import services, store
 from scheduler.analysis.workloads import count_all_replicas
 from scheduler.engine.objects import kind_of, merge_patch
 from scheduler.engine.objects.kinds import identify_manifest
-from scheduler.services import forecasts
+from scheduler.services.trials import forecasts
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.forecast.differences import Fate

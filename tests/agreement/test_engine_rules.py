@@ -18,8 +18,8 @@ from scheduler.engine.state import policy_rulings
 from scheduler.engine.state.expressions import Evaluation
 from scheduler.management.assistant.changes import ChangesArguments, try_changes
 from scheduler.models import Node, Pod
-from scheduler.services.pods import pods_clone, pods_requeue
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.resources.pods import pods_clone, pods_requeue
+from scheduler.services.resources.workloads import workloads_scale
 from scheduler.store.visibility import limit_values
 from scheduler.what_if.comparison import compare_states
 from tests.agreement.change_cases import build_autoscaler, build_object, build_workload

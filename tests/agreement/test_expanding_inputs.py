@@ -17,10 +17,10 @@ from scheduler.manifests.instance_types import catalog, files
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster, Job, KubeObject
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if
-from scheduler.services.import_jobs import job_run
-from scheduler.services.pods import pods_clone
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.loading.import_jobs import job_run
+from scheduler.services.resources.pods import pods_clone
 from tests.autoscaler_inputs import ZONE, a_machine, a_type, encode, zone_nodes
 from tests.dashboard.imports.import_page import home, sent  # noqa: F401
 from tests.dashboard.roles import ApiClient

@@ -9,7 +9,7 @@ from scheduler.engine.objects import decode, merge_patch
 from scheduler.engine.objects.pod_status import format_status
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.models import Node, Pod
-from scheduler.services.projection.rebuild import differences
+from scheduler.services.writing.projection.rebuild import differences
 from tests.agreement import fact_cases as cases
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.kube.client import PODS, KubeClient

@@ -11,8 +11,8 @@ from scheduler.fixes.search import Search
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.selectors.problems import get_audit
 from scheduler.selectors.refusals import describe_refusal
-from scheduler.services.forecasts import play_edits
-from scheduler.services.undo import undo
+from scheduler.services.edits.undo import undo
+from scheduler.services.trials.forecasts import play_edits
 from tests.agreement.drain_cases import CASES, DB, STUCK_DB, WAITING, build_node
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_late_frame, fetch_status, fetch_status_text

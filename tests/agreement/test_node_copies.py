@@ -8,7 +8,7 @@ from scheduler import services, store
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.models import Node
-from scheduler.services.fixes import fix_branch
+from scheduler.services.trials.fixes import fix_branch
 from tests.agreement.what_if_entry_points import ask_everywhere
 from tests.scheduler.admin.admin_page import run_action
 from tests.scheduler.commands import run

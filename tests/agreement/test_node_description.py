@@ -11,7 +11,7 @@ from dashboard.saved_runs import document
 from scheduler import store
 from scheduler.analysis import node_bricks
 from scheduler.reports.picture.cluster import draw_cluster
-from scheduler.services.profiles import change_version
+from scheduler.services.resources.profiles import change_version
 from tests.dashboard.board.dock.builders import ShownDock
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.saved_runs import create_cluster, expand, play, save_run, unpack

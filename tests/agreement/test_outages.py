@@ -6,7 +6,7 @@ from scheduler import services, store
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import merge_patch
 from scheduler.models.edit import Edit
-from scheduler.services import forecasts
+from scheduler.services.trials import forecasts
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.node_loss import MAX_SEPARATE_NODES
 from scheduler.what_if.question import Question

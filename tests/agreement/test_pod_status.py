@@ -9,7 +9,7 @@ from scheduler.engine.settings import Settings
 from scheduler.models import Node, Pod
 from scheduler.selectors.past import as_of, rows_of
 from scheduler.services import cluster_branch, cluster_reset, profile_change, take_step, undo
-from scheduler.services.projection.rebuild import differences
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.kube.client import PODS, KubeClient
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster, a_deployment, a_pod

@@ -12,8 +12,8 @@ from scheduler.engine.commands import DeleteObject
 from scheduler.engine.simulation.fork import fork
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import group_entries, reading_run_list
-from scheduler.services.edit_marks import load_edit_marks
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.writing.edit_marks import load_edit_marks
 from tests.agreement.change_cases import generate_case, generate_ruled_case
 from tests.agreement.change_results import EditSequence
 from tests.dashboard.board.edits.forecasting import finish_run

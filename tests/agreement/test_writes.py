@@ -15,7 +15,7 @@ from scheduler.engine.validation.structs import _RULES
 from scheduler.engine.validation.templates import TemplateSpec
 from scheduler.manifests.admit import kind_of
 from scheduler.models import Cluster
-from scheduler.services.projection.tables import select_row
+from scheduler.services.writing.projection.tables import select_row
 from tests.agreement.writes import CASES, GATED, POD, SERVICE, build, change_container, expose, read_case
 from tests.cluster.random_writes import OBJECTS, locate_kind, locate_object, name_object
 from tests.cluster.write_check import ask_what_if, create_applied, mark_applied

@@ -7,8 +7,8 @@ import msgspec
 
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.what_if_text import list_lines
-from scheduler.services import what_if_tasks
-from scheduler.services.what_if import describe_job
+from scheduler.services.analyses import what_if_tasks
+from scheduler.services.analyses.what_if import describe_job
 from scheduler.what_if.result import Result
 from tests.dashboard.roles import ApiClient
 from tests.scheduler.assistant_client import Assistant

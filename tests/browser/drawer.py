@@ -4,7 +4,7 @@ from django.contrib.auth.models import Group, User
 from playwright.sync_api import Locator, Page, expect
 
 from scheduler.manifests.demo.production import PRODUCTION_DUMP
-from scheduler.services.roles import create_roles
+from scheduler.services.accounts.roles import create_roles
 
 PRODUCTION = PRODUCTION_DUMP
 

@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.resources.workloads import workloads_scale
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations, violations_in_both

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 
 from scheduler.manifests.sources import Source
 from scheduler.models import Node, Pod, UnitedDeployment
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.drawer import PRODUCTION, choose_on_board, create_users, find_field, find_save, save_in_drawer

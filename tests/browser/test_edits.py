@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 from scheduler import store
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.loading.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.drawer import PRODUCTION

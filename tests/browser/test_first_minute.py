@@ -6,8 +6,8 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
-from scheduler.services.login_links import create_token
+from scheduler.services.accounts.login_links import create_token
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, keep, violations

@@ -6,7 +6,7 @@ import requests
 
 from scheduler import services
 from scheduler.models import Cluster
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from scripts.support.processes import wait_until
 from scripts.support.tabs import FrameTab
 from tests.browser.conftest import elsewhere

@@ -6,7 +6,7 @@ from itertools import pairwise
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser import looks
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import FIND_UNREADABLE_TEXT, WINDOWS, find_layout_faults
 

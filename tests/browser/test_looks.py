@@ -9,7 +9,7 @@ from playwright.sync_api import APIResponse, Page, expect
 
 from dashboard.urls import urlpatterns
 from scheduler import services
-from scheduler.services.imports import autoscaled_create, rollout_create
+from scheduler.services.loading.imports import autoscaled_create, rollout_create
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import WINDOWS, find_layout_faults
 from tests.browser.looks import (

@@ -5,7 +5,7 @@ import re
 
 from playwright.sync_api import expect
 
-from scheduler.services.mirrors import create_mirror
+from scheduler.services.resources.mirrors import create_mirror
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.manifests.api_server import PODS, api  # noqa: F401

@@ -19,8 +19,9 @@ from playwright.sync_api import Error, expect
 from scheduler import services, store
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
-from scheduler.services import forecasts, notifications
-from scheduler.services.imports import rollout_create
+from scheduler.services.loading.imports import rollout_create
+from scheduler.services.trials import forecasts
+from scheduler.services.writing import notifications
 from tests.browser.board_page import board, lane
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import PATIENCE_MS, press_and_wait, run_to_end

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 
 from scheduler import services
 from scheduler.models import Event, Node, Pod
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser import looks
 from tests.browser.board_page import FORECAST, select_line
 from tests.browser.conftest import click_and_load, elsewhere

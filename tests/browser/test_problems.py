@@ -4,7 +4,7 @@ from playwright.sync_api import expect
 
 from scheduler import store
 from scheduler.models import Cluster
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.dashboard.board.edits.forecasting import finish_run

@@ -5,7 +5,7 @@ import re
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.runs import run_to_end
+from scheduler.services.running.runs import run_to_end
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, violations_in_both
 from tests.scheduler.builders import a_cluster, a_node, a_pod

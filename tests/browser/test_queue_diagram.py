@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from dashboard.queue.presenters import arrows
 from scheduler import services, store
 from scheduler.engine.settings import Settings, set_version
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import LAPTOP, find_layout_faults
 from tests.browser.looks import DESK, settle, too_wide, violations_in_both

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler.execution import alive
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import choose_speed
 from tests.scheduler.runner.running import Started

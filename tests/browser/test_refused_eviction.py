@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from scheduler.services.api_requests import BudgetExhausted, Requester, evict_pod
+from scheduler.services.clients.api_requests import BudgetExhausted, Requester, evict_pod
 from tests.browser.board_page import board
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults

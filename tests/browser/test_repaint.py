@@ -7,7 +7,7 @@ from playwright.sync_api import Page, expect
 
 from scheduler import services
 from scheduler.engine.commands import Schedule
-from scheduler.services.notifications import hold_news
+from scheduler.services.writing.notifications import hold_news
 from tests.browser.board_page import PAINTED, board, lane
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import settle

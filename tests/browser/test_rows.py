@@ -10,7 +10,7 @@ from dashboard.cycles.presenters.loading import open_attempt
 from dashboard.cycles.presenters.node_results import list_node_results
 from scheduler import services
 from scheduler.selectors.cycles import cycle_record
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, too_wide, violations, violations_in_both
 from tests.browser.pages import press_and_wait

@@ -5,7 +5,7 @@ import re
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations

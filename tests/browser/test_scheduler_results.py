@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.result_annotations import FILTERS, FINAL_SCORES
-from scheduler.services.api_requests import Requester, bind_pod, update_object
+from scheduler.services.clients.api_requests import Requester, bind_pod, update_object
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import violations
 from tests.browser.rows import FIND_OVERFULL_LINES, READ_DIFFERENCE, open_board

@@ -4,8 +4,8 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
-from scheduler.services.production_demo import create_production
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.loading.production_demo import create_production
 from tests.browser.board_page import FORECAST, PAINTED, board
 from tests.browser.conftest import elsewhere
 from tests.browser.layout import LAPTOP, find_layout_faults

@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 from dashboard.learn.lesson import load_library
 from scheduler import services, store
 from scheduler.models import Cluster
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import settle, violations
 from tests.browser.pages import choose_speed, press_and_wait

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.pages import press_and_wait, run_to_end
 from tests.scheduler.builders import a_cluster, a_pod

@@ -11,9 +11,9 @@ from playwright.sync_api import expect
 
 from scheduler import services
 from scheduler.engine.cycle.phases import MAIN_PHASES
-from scheduler.services.imports import DEMOS
-from scheduler.services.production_demo import create_production
-from scheduler.services.steps import take_step
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.loading.production_demo import create_production
+from scheduler.services.running.steps import take_step
 from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.board_page import FORECAST, select_line
 from tests.browser.conftest import click_and_load, elsewhere

@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 
 from scheduler import services
 from scheduler.models.edit import Edit
-from scheduler.services.imports import rollout_create
+from scheduler.services.loading.imports import rollout_create
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, MOVING, TALL, too_wide, violations, violations_in_both

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.models import Cluster
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import too_wide, violations_in_both

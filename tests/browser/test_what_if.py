@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, keep, too_wide, violations, violations_in_both

@@ -22,7 +22,7 @@ from scheduler.mirror.objects import REPEAT_US, EventIndex, clean_manifest, get_
 from scheduler.models import Cluster, Event, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import get_agreement, list_bindings
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.cluster.control_plane import ApiError
 from tests.cluster.fault_proxy import FaultProxy
 from tests.scheduler.builders import a_node, a_pod

@@ -16,7 +16,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
-from scheduler.services.objects import apply_manifests
+from scheduler.services.resources.objects import apply_manifests
 from tests.agreement.change_cases import build_autoscaler
 from tests.cluster.control_plane import CONTROLLERS, ApiError
 from tests.what_if.admission_objects import policy

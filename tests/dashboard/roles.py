@@ -3,7 +3,7 @@
 from django.contrib.auth.models import Group, User
 from django.test import Client
 
-from scheduler.services.tokens import create_api_token
+from scheduler.services.accounts.tokens import create_api_token
 
 
 def create_user(name, *groups):

@@ -7,7 +7,7 @@ from django.urls import reverse
 
 from scheduler import services
 from scheduler.management.bootstrap import add_production_demo
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.board.status.status_line import read_sentence, read_text
 

@@ -16,8 +16,8 @@ from scheduler.engine.errors import Refused
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Checkpoint, Cluster, Event, Job, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.cases import case_create
-from scheduler.services.commit import execute
+from scheduler.services.loading.cases import case_create
+from scheduler.services.writing.commit import execute
 from scheduler.store.visibility import limit_values
 from tests import sensitive, twins
 from tests.dashboard import routes

@@ -23,8 +23,8 @@ from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDepl
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from tests.autoscaler_inputs import a_pool
 from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster

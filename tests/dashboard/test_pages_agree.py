@@ -12,7 +12,7 @@ from scheduler.analysis.workloads import is_workload
 from scheduler.engine.formatting import strip_markup
 from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.loading.imports import DEMOS, cluster_import
 from tests.dashboard.board.dock.builders import ShownDock
 from tests.sampling import keep_quick, sample_cases
 from tests.scheduler.commands import run

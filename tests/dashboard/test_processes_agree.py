@@ -15,10 +15,10 @@ from scheduler.engine.commands import DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster, Node, Pod
 from scheduler.selectors import evictions
-from scheduler.services.imports import DEMOS
-from scheduler.services.redo import redo
-from scheduler.services.reruns import edit_at
-from scheduler.services.retention import prune_history
+from scheduler.services.edits.redo import redo
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.loading.retention import prune_history
 from scheduler.store.cache import LRUCache
 from tests.dashboard.roles import create_user, log_in
 from tests.sampling import IS_FULL

@@ -8,8 +8,8 @@ from dashboard.compat import tiles
 from dashboard.cycles.presenters import rows as node_rows
 from scheduler import store
 from scheduler.engine.settings import Settings
-from scheduler.services.tokens import create_api_token
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster
 from tests.twins import FIRST, SECOND

@@ -5,7 +5,7 @@ import pytest
 from scheduler import store
 from scheduler.engine.commands import AddObject
 from scheduler.selectors.problems import diagnose_pods
-from scheduler.services.commit import execute
+from scheduler.services.writing.commit import execute
 from tests.diagnosis.objects import assigned, event
 from tests.scheduler.builders import a_cluster
 

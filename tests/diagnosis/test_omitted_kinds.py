@@ -21,9 +21,9 @@ from scheduler.management.offline import read
 from scheduler.manifests import demo
 from scheduler.manifests.sources import Source
 from scheduler.selectors.run_end import describe_run_end
-from scheduler.services.imports import DEMOS, cluster_import
-from scheduler.services.steps import take_step
-from scheduler.services.workloads import controllers_switch
+from scheduler.services.loading.imports import DEMOS, cluster_import
+from scheduler.services.resources.workloads import controllers_switch
+from scheduler.services.running.steps import take_step
 from tests.diagnosis.objects import assigned, condition, containers, deleted, labeled, node, workload
 from tests.sampling import IS_FULL
 from tests.scheduler.commands import run, written

@@ -9,7 +9,7 @@ from scheduler.engine.commands import AddObject, CompleteDeletions, DeleteNodes,
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.simulation.fork import fork
-from scheduler.services.dependents import find_dependents
+from scheduler.services.resources.dependents import find_dependents
 from tests.engine import garbage_cases as cases
 from tests.engine.builders import a_pod
 from tests.engine.garbage_cases import CASES, A, B, C, add, change, delete, describe_world, play_step

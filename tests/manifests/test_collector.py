@@ -9,7 +9,7 @@ import pytest
 from config.collector import defer_collection
 from scheduler.manifests import collector
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.scheduler.builders import a_node
 
 

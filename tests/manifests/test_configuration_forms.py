@@ -21,7 +21,7 @@ from scheduler.engine.profile import Profiles
 from scheduler.engine.versions import get_behavior
 from scheduler.management import offline
 from scheduler.models import Cluster
-from scheduler.services.apply import read_manifests
+from scheduler.services.resources.apply import read_manifests
 from tests.dashboard.roles import ApiClient
 
 PACKING = DEFAULT_DOCUMENT | yaml.safe_load("""

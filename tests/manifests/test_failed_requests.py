@@ -18,7 +18,7 @@ from scheduler.mirror.inbox import Inbox
 from scheduler.mirror.source import Source
 from scheduler.mirror.streams import Stream
 from scheduler.models.mirror import Mirror
-from scheduler.services.mirrors import create_mirror
+from scheduler.services.resources.mirrors import create_mirror
 from tests.agreement.served_cluster import BUDGETS, drain, save, serve
 from tests.manifests.api_server import CUT_OFF, PODS, RESET, api  # noqa: F401
 from tests.manifests.live_reading import read, refusal

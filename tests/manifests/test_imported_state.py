@@ -8,7 +8,7 @@ from scheduler import services
 from scheduler.engine.settings import Settings
 from scheduler.manifests.sources import Source
 from scheduler.models import KubeObject, Node, Pod
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.engine.workload_world import a_workload
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.playing import run

@@ -26,7 +26,7 @@ from scheduler.manifests.reading import Reader
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import Source
 from scheduler.models import KubeObject
-from scheduler.services.projection import Changes
+from scheduler.services.writing.projection import Changes
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task

@@ -9,7 +9,7 @@ from scheduler.manifests.limits import Limits
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.samples import SAMPLES
 from scheduler.manifests.sources import sources_of
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 
 DATA = Path(os.environ.get("PODIUM_DATA_DIR") or "/nonexistent")
 REAL = DATA / "real-1.36"

@@ -13,12 +13,12 @@ from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster, Event, Job, Pod
 from scheduler.models.mirror import Mirror
-from scheduler.services import import_jobs
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS, cluster_import
-from scheduler.services.projection import differences
-from scheduler.services.reruns import edit_at
-from scheduler.services.scenarios import scenario_load
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading import import_jobs
+from scheduler.services.loading.imports import DEMOS, cluster_import
+from scheduler.services.running.scenarios import scenario_load
+from scheduler.services.writing.projection import differences
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod

@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 
 VALUES = [
     None,

@@ -28,7 +28,7 @@ def check_upgrade():
     from notes.references import lock_nodes, read_references, refer_to_everything
 
     from scheduler.models import Cluster
-    from scheduler.services.projection import differences
+    from scheduler.services.writing.projection import differences
 
     drop_other_notes()
     call_command("migrate", "notes", verbosity=0, skip_checks=True)

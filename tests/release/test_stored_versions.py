@@ -13,8 +13,8 @@ from dashboard.clusters import forms
 from scheduler import store
 from scheduler.engine.explain.report import cycle_report
 from scheduler.models import Cluster, Event
-from scheduler.services.profiles import change_version
-from scheduler.services.projection.rebuild import rebuild
+from scheduler.services.resources.profiles import change_version
+from scheduler.services.writing.projection.rebuild import rebuild
 from tests.scheduler.builders import a_cluster
 
 STORED = json.loads(gzip.decompress((Path(__file__).parent / "d33e0473" / "cluster-1.37.json.gz").read_bytes()))

@@ -5,7 +5,7 @@ from typing import Any
 
 from scheduler.models import Cluster
 from scheduler.services import cluster_create
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.engine.workload_world import a_workload
 
 START_US = 1_767_225_600_000_000  # 2026-01-01T00:00:00Z

@@ -17,13 +17,13 @@ from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.runner.pace import Pace
 from scheduler.runner.slices import StopConditions, run_slice
-from scheduler.services.commit import write
-from scheduler.services.imports import DEMOS, cluster_import
-from scheduler.services.objects import save_objects
-from scheduler.services.pods import pods_clone, pods_requeue
-from scheduler.services.projection.rebuild import history
-from scheduler.services.remaining_steps import load_snapshot_facts
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.loading.imports import DEMOS, cluster_import
+from scheduler.services.resources.objects import save_objects
+from scheduler.services.resources.pods import pods_clone, pods_requeue
+from scheduler.services.resources.workloads import workloads_scale
+from scheduler.services.writing.commit import write
+from scheduler.services.writing.projection.rebuild import history
+from scheduler.services.writing.remaining_steps import load_snapshot_facts
 from tests.scheduler.builders import a_node, a_pod
 
 PRODUCTION = PRODUCTION_DUMP

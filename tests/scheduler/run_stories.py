@@ -2,7 +2,7 @@
 
 from scheduler import services
 from scheduler.engine.objects import merge_patch
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.playing import finish_run
 

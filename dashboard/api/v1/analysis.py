@@ -19,8 +19,8 @@ from scheduler.engine.formatting import strip_markup
 from scheduler.engine.notices import Notice
 from scheduler.engine.objects import Pod, decode
 from scheduler.selectors.problems import get_audit_with_warnings
-from scheduler.services.coverage import load_input_notices
-from scheduler.services.mirrors import get_context
+from scheduler.services.resources.coverage import load_input_notices
+from scheduler.services.resources.mirrors import get_context
 
 router = Router(tags=["Problems and explanations"])
 

@@ -11,9 +11,9 @@ from dashboard.access import record_cluster
 from dashboard.api import get_bearer_token
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
-from scheduler.services.restrictions import get_visible_clusters
-from scheduler.services.tokens import authenticate_token
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.accounts.tokens import authenticate_token
+from scheduler.services.writing.write_failures import correct_run_state
 
 
 class TokenAuth(HttpBearer):

@@ -17,8 +17,8 @@ from scheduler.engine.objects.karpenter import CatalogSpec
 from scheduler.engine.settings import AutoscalingMode
 from scheduler.engine.simulation.autoscaler_inputs import MAX_LAUNCH_US
 from scheduler.manifests.instance_types.files import read_type_files
-from scheduler.services.access import WRITE
-from scheduler.services.autoscaling import change_autoscaling
+from scheduler.services.accounts.access import WRITE
+from scheduler.services.resources.autoscaling import change_autoscaling
 
 router = Router(tags=["Node autoscalers"])
 MODES = "`declared` runs autoscalers for NodePools and `node_groups`; `detected` also where the cluster shows one."

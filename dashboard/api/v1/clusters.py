@@ -27,10 +27,10 @@ from scheduler.manifests.configuration_reader import read_configuration_text
 from scheduler.models import Cluster, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.moves import tally_of
-from scheduler.services.access import IMPORT, REPLACE, WRITE
-from scheduler.services.clusters import cluster_describe
-from scheduler.services.restrictions import check_cluster_name, get_visible_clusters
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.accounts.access import IMPORT, REPLACE, WRITE
+from scheduler.services.accounts.restrictions import check_cluster_name, get_visible_clusters
+from scheduler.services.resources.clusters import cluster_describe
+from scheduler.services.writing.write_failures import correct_run_state
 
 router = Router(tags=["Clusters"])
 

@@ -14,10 +14,10 @@ from dashboard.imports.forms import ImportForm
 from scheduler.engine.errors import Invalid
 from scheduler.manifests.admit import InvalidObject
 from scheduler.models import Cluster, Job
-from scheduler.services import import_jobs
-from scheduler.services.access import IMPORT, REPLACE
-from scheduler.services.clusters import validate_cluster
-from scheduler.services.restrictions import check_cluster_name, get_own_imports
+from scheduler.services.accounts.access import IMPORT, REPLACE
+from scheduler.services.accounts.restrictions import check_cluster_name, get_own_imports
+from scheduler.services.loading import import_jobs
+from scheduler.services.resources.clusters import validate_cluster
 
 router = Router(tags=["Imports"])
 NOTHING_STORED = "Nothing was stored, because the file has invalid objects or none to import. See the report."

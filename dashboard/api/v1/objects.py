@@ -19,10 +19,10 @@ from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey, merge_pat
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
 from scheduler.models import Cluster, KubeObject
-from scheduler.services.access import WRITE
-from scheduler.services.apply import apply_manifests, read_manifests
-from scheduler.services.commit import check_writable
-from scheduler.services.projection.tables import load_manifest, table_of
+from scheduler.services.accounts.access import WRITE
+from scheduler.services.resources.apply import apply_manifests, read_manifests
+from scheduler.services.writing.commit import check_writable
+from scheduler.services.writing.projection.tables import load_manifest, table_of
 
 router = Router(tags=["Objects"])
 

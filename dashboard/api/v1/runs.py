@@ -17,9 +17,9 @@ from scheduler.engine.formatting import strip_markup
 from scheduler.selectors.cycles import cycle_record
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import summarize_step
-from scheduler.services.access import WRITE
-from scheduler.services.commit import check_writable
-from scheduler.services.runs import FASTEST
+from scheduler.services.accounts.access import WRITE
+from scheduler.services.running.runs import FASTEST
+from scheduler.services.writing.commit import check_writable
 
 router = Router(tags=["Step and run"])
 

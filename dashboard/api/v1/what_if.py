@@ -13,10 +13,10 @@ from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.imports import Progress
 from dashboard.api.v1.parameters import MAX_INTEGER, ClusterName, Input, Number, Page, Paging, paginate
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if
-from scheduler.services.access import REPLACE, WRITE
-from scheduler.services.what_if_fields import OPTION_FIELDS
-from scheduler.services.withholding import screen_job
+from scheduler.services.accounts.access import REPLACE, WRITE
+from scheduler.services.accounts.withholding import screen_job
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_fields import OPTION_FIELDS
 from scheduler.what_if.question import Kind
 
 router = Router(tags=["What-if jobs"])

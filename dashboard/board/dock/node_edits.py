@@ -13,9 +13,9 @@ from scheduler.engine.objects import Node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
-from scheduler.services.changed_fields import make_plain
-from scheduler.services.purposes import Purpose
-from scheduler.services.tries import TriedChange
+from scheduler.services.edits.changed_fields import make_plain
+from scheduler.services.edits.purposes import Purpose
+from scheduler.services.trials.tries import TriedChange
 from scheduler.what_if.case import apply_case
 from scheduler.what_if.outage import record_outage
 from scheduler.what_if.question import Question

@@ -30,7 +30,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.past import as_of
-from scheduler.services.tries import try_change
+from scheduler.services.trials.tries import try_change
 
 
 @past_view

@@ -20,10 +20,10 @@ from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.stopping import needs_forced_deletion
-from scheduler.services.objects import admit_manifest, change_manifests, delete_objects
-from scheduler.services.purposes import Purpose
-from scheduler.services.tries import TriedChange
-from scheduler.services.workloads import explain_replica_override, set_replicas
+from scheduler.services.edits.purposes import Purpose
+from scheduler.services.resources.objects import admit_manifest, change_manifests, delete_objects
+from scheduler.services.resources.workloads import explain_replica_override, set_replicas
+from scheduler.services.trials.tries import TriedChange
 from scheduler.what_if.over_time.restarts import build_restart_patch
 
 _MAX_STEM = 240  # leaves room for a suffix in a name of 253 characters

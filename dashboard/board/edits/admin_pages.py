@@ -17,7 +17,7 @@ from scheduler.admin.navigation import find_current_cluster
 from scheduler.admin.past_tables import can_list_past, derive_id, is_derived_id, show_past
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.accounts.restrictions import get_visible_clusters
 
 _QUESTIONS = frozenset({"_hints", "_preview", "_check"})  # an admin form posts them, and saves nothing
 

@@ -9,9 +9,9 @@ from scheduler.engine.errors import Refused
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.past import is_past
-from scheduler.services.edit_marks import load_edit_marks
-from scheduler.services.history import is_in_lineage
-from scheduler.services.latest_change import list_effective_commands
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.edits.latest_change import list_effective_commands
+from scheduler.services.writing.edit_marks import load_edit_marks
 from scheduler.store.cache import LRUCache
 
 _CHECK_SECONDS = 0.25

@@ -21,8 +21,8 @@ from dashboard.what_if.presenters import PAGE_ROWS, present_answer
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.models import Cluster
-from scheduler.services import forecasts
-from scheduler.services.draws import use_keyed_draws
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.trials import forecasts
 from scheduler.what_if.forecast.report import complete_result, list_effects
 
 

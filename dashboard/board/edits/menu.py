@@ -13,11 +13,11 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.selectors.refusals import describe_refusal, is_refusal_of
-from scheduler.services.edit_removal import find_removable
-from scheduler.services.edit_wording import describe_command
-from scheduler.services.forecasts import has_reached_end
-from scheduler.services.history import find_previous_seq, is_in_lineage
-from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
+from scheduler.services.accounts.withholding import WITHHELD_OUTCOME, screen_outcome
+from scheduler.services.edits.edit_removal import find_removable
+from scheduler.services.edits.edit_wording import describe_command
+from scheduler.services.edits.history import find_previous_seq, is_in_lineage
+from scheduler.services.trials.forecasts import has_reached_end
 from scheduler.what_if.edit_outcome import EditOutcome
 
 

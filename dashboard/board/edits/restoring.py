@@ -8,12 +8,12 @@ from scheduler.models import Cluster
 from scheduler.models.transactions import write_atomically
 from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import History, Position
-from scheduler.services.commit import check_writable
-from scheduler.services.edit_marks import get_snapshot_seq
-from scheduler.services.edit_removal import remove_edit
-from scheduler.services.edit_wording import Change
-from scheduler.services.reversals import Reversal, apply_reversal, save_reversal, undo_reversibly
-from scheduler.services.undo import check_paused, undo_to
+from scheduler.services.edits.edit_removal import remove_edit
+from scheduler.services.edits.edit_wording import Change
+from scheduler.services.edits.reversals import Reversal, apply_reversal, save_reversal, undo_reversibly
+from scheduler.services.edits.undo import check_paused, undo_to
+from scheduler.services.writing.commit import check_writable
+from scheduler.services.writing.edit_marks import get_snapshot_seq
 
 
 def restore(cluster_id: int, target: str, seen_edit: int, actor: str) -> str:

@@ -28,9 +28,9 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
-from scheduler.services.access import may_use_admin, may_write
-from scheduler.services.commit import check_writable
-from scheduler.services.reruns import NotNow, edit_at, find_edit_start
+from scheduler.services.accounts.access import may_use_admin, may_write
+from scheduler.services.edits.reruns import NotNow, edit_at, find_edit_start
+from scheduler.services.writing.commit import check_writable
 
 _REWIND = "rewind"
 _POSITION = ("at", "upto", _REWIND)

@@ -12,7 +12,7 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.past import as_of
-from scheduler.services.access import may_write
+from scheduler.services.accounts.access import may_write
 
 
 @cluster_view

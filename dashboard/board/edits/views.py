@@ -15,7 +15,7 @@ from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, r
 from scheduler.engine.errors import Refused
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
-from scheduler.services.addresses import sanitize_redirect
+from scheduler.services.accounts.addresses import sanitize_redirect
 
 
 def get_next_url(request: HttpRequest, cluster: Cluster) -> str:

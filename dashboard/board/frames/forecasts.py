@@ -4,7 +4,7 @@ from dashboard.board.edits.forecast_progress import ForecastProgress
 from dashboard.common.forecasts import ForecastBar
 from scheduler.engine.errors import PodiumError
 from scheduler.models import Cluster
-from scheduler.services import forecasts
+from scheduler.services.trials import forecasts
 from scheduler.what_if.run import Progress
 
 

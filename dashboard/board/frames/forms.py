@@ -7,7 +7,7 @@ from django.http import Http404, QueryDict
 from dashboard.board.frames.schemas import PageName, View
 from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.services.addresses import sanitize_redirect
+from scheduler.services.accounts.addresses import sanitize_redirect
 
 MAX_OPENED = 8  # lanes; more would not fit the timeline
 

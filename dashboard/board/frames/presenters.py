@@ -39,8 +39,8 @@ from scheduler.selectors.past import as_of
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Steps, describe_steps
 from scheduler.selectors.workload_lines import WorkloadLines, load_workload_lines
-from scheduler.services import forecasts
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.trials import forecasts
+from scheduler.services.writing.edit_marks import get_snapshot_seq
 from scheduler.store.cache import LRUCache
 from scheduler.store.queries import keep_rows
 from scheduler.store.visibility import limit_values

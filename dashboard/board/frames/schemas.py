@@ -12,7 +12,7 @@ from dashboard.board.table.schemas import WorkloadTable
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.queue.schemas import Lane
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_view_sensitive, may_write
+from scheduler.services.accounts.access import may_create, may_view_sensitive, may_write
 from scheduler.store.log import count_forecasts_by_cluster, find_creation_seq
 
 PageName = Literal["board", "queue", "lanes", "quiet", "admin"]

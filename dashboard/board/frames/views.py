@@ -8,7 +8,7 @@ from dashboard.board.frames.schemas import Rights, build_stamp, read_revision
 from dashboard.board.steps import find_target
 from dashboard.common.views import cluster_view, json_response, read_at_seq
 from scheduler.models import Cluster
-from scheduler.services.notifications import publish
+from scheduler.services.writing.notifications import publish
 
 
 @cluster_view

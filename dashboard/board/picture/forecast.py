@@ -18,7 +18,7 @@ from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.reports.picture.forecast import mark_addition, mark_moves, mark_removal
 from scheduler.reports.picture.plan import Plan
 from scheduler.selectors.node_names import load_node_names
-from scheduler.services.latest_change import find_latest_change
+from scheduler.services.edits.latest_change import find_latest_change
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.forecast.marks import NodeMarks, OwnedPod, mark_pods
 from scheduler.what_if.forecast.pairs import RunPair

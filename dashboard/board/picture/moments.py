@@ -17,7 +17,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU
 from scheduler.models import Cluster
 from scheduler.reports.picture.plan import Plan, fits_cards
-from scheduler.services.latest_change import LatestChange
+from scheduler.services.edits.latest_change import LatestChange
 from scheduler.store.cache import LRUCache
 
 _CACHED_MOMENTS = 6  # of large clusters, as for the board's state

@@ -16,7 +16,7 @@ from scheduler.reports.picture.plan import Plan, fits_cards
 from scheduler.reports.picture.wording import name_zone
 from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.node_names import load_node_names
-from scheduler.services.remaining_steps import has_run_ended
+from scheduler.services.writing.remaining_steps import has_run_ended
 
 
 class BoardPicture(Struct):

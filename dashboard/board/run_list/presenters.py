@@ -17,8 +17,8 @@ from scheduler.selectors.history import RecordedRun, find_run
 from scheduler.selectors.lives import reading_run_list
 from scheduler.selectors.node_names import load_node_names
 from scheduler.selectors.refusals import name_refusing_budgets, read_run_refusals
-from scheduler.services.edit_marks import get_snapshot_seq
-from scheduler.services.edit_summaries import summarize_command
+from scheduler.services.edits.edit_summaries import summarize_command
+from scheduler.services.writing.edit_marks import get_snapshot_seq
 from scheduler.store.clusters import load_edit_rows
 
 _AROUND = 16  # entries on either side of the current one; a wide screen has room for about twenty

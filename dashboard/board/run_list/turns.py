@@ -5,7 +5,7 @@ from scheduler.analysis.lives.facts import Kind
 from scheduler.analysis.lives.run_list import Tally
 from scheduler.analysis.lives.turns import Turns, Way
 from scheduler.engine.formatting import count
-from scheduler.services.changed_fields import make_plain
+from scheduler.services.edits.changed_fields import make_plain
 
 _ENDINGS = {
     Kind.EVICTED: "evicted",

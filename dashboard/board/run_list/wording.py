@@ -12,7 +12,7 @@ from scheduler.analysis.lives.run_list import Tally
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count, join_words, list_some
 from scheduler.reports.short_names import add_node_names
-from scheduler.services.changed_fields import make_plain
+from scheduler.services.edits.changed_fields import make_plain
 
 _MAX_NAMED_SHARES = 27  # letters; a longer split has only its numbers
 _MAX_SHARES = 6

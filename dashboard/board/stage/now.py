@@ -15,7 +15,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_run_list
 from scheduler.selectors.refusals import name_refusing_budgets, read_run_refusals
-from scheduler.services.refused_evictions import RefusedEvictions
+from scheduler.services.clients.refused_evictions import RefusedEvictions
 
 _MAX_DEPARTURES = 120  # twice the pods of a cluster that gets rows
 

@@ -36,9 +36,9 @@ from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import cycle_record
 from scheduler.selectors.refusals import find_refusal
 from scheduler.selectors.workload_lines import Place, WorkloadLine, WorkloadLines
-from scheduler.services.edit_marks import get_snapshot_seq
-from scheduler.services.latest_change import LatestChange, find_latest_change
-from scheduler.services.refused_evictions import read_refused_evictions
+from scheduler.services.clients.refused_evictions import read_refused_evictions
+from scheduler.services.edits.latest_change import LatestChange, find_latest_change
+from scheduler.services.writing.edit_marks import get_snapshot_seq
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import get_table

@@ -12,8 +12,8 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.services.edit_marks import get_snapshot_seq
-from scheduler.services.latest_change import find_latest_change
+from scheduler.services.edits.latest_change import find_latest_change
+from scheduler.services.writing.edit_marks import get_snapshot_seq
 from scheduler.store.cache import LRUCache
 
 

@@ -13,9 +13,9 @@ from scheduler.admin.navigation import find_current_cluster
 from scheduler.models import Cluster, Event
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
-from scheduler.services.access import may_write
-from scheduler.services.projection import PROJECTED
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.accounts.access import may_write
+from scheduler.services.writing.projection import PROJECTED
+from scheduler.services.writing.write_failures import correct_run_state
 
 _QUEUES = {"ActiveQ": PLACES["active"], "BackoffQ": PLACES["backoff"], "Unschedulable": PLACES["unschedulable"]}
 

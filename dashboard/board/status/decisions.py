@@ -7,7 +7,7 @@ from dashboard.board.status.schemas import Headline, Moment
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.cycles.schemas import CycleView
 from scheduler.engine.formatting import join_sentences
-from scheduler.services.ties import find_choice_edit
+from scheduler.services.trials.ties import find_choice_edit
 from scheduler.store.visibility import reveal_values
 
 

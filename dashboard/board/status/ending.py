@@ -14,7 +14,7 @@ from scheduler.engine.formatting import count, join_sentences
 from scheduler.models import Cluster, Event
 from scheduler.selectors.edit_warnings import list_vanished_faults
 from scheduler.selectors.run_end import RunEnd
-from scheduler.services.purposes import list_targets
+from scheduler.services.edits.purposes import list_targets
 
 
 def write_end_headline(moment: Moment) -> Headline:

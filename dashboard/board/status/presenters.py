@@ -19,7 +19,7 @@ from scheduler.selectors.history import Position
 from scheduler.selectors.refusals import describe_refusal, is_refusal_of
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Steps, format_wait
-from scheduler.services.purposes import describe_assumptions
+from scheduler.services.edits.purposes import describe_assumptions
 
 
 def present_status(

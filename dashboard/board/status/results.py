@@ -19,7 +19,7 @@ from scheduler.selectors.command_results import CommandResult, load_command_resu
 from scheduler.selectors.edit_effects import read_effects
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.workload_lines import Place, WorkloadLine, load_workload_lines
-from scheduler.services.withholding import screen_outcome
+from scheduler.services.accounts.withholding import screen_outcome
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.headlines import PREEMPTED, describe_covers, describe_rest, describe_rows, group_rows
 from scheduler.what_if.forecast.table import Rank, Row

@@ -13,7 +13,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import Steps
-from scheduler.services.changed_fields import ChangedField
+from scheduler.services.edits.changed_fields import ChangedField
 
 PageKind = Literal["lanes", "quiet", "admin"]  # the last is only a released name for "quiet"
 State = Literal["past", "running", "stopped", "reversal", "forecast", "end", "step", "unchanged"]

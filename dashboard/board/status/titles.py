@@ -8,9 +8,9 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
-from scheduler.services.changed_fields import ChangedField, make_plain
-from scheduler.services.edit_marks import group_commands
-from scheduler.services.edit_summaries import load_command_title, summarize_command
+from scheduler.services.edits.changed_fields import ChangedField, make_plain
+from scheduler.services.edits.edit_summaries import load_command_title, summarize_command
+from scheduler.services.writing.edit_marks import group_commands
 
 _MAX_DETAILED = 5  # edits; the edits menu has the others
 _MAX_FIELDS = 40  # rows of the details

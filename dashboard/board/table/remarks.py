@@ -23,7 +23,7 @@ from scheduler.selectors.refusals import Refusal
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.workload_causes import WorkloadCause
 from scheduler.selectors.workload_lines import Place, WorkloadLine, is_harm
-from scheduler.services.changed_fields import make_plain
+from scheduler.services.edits.changed_fields import make_plain
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.table import Rank, Row
 

@@ -10,9 +10,9 @@ from dashboard.clusters.presenters.timeline import DONE, OBJECT_KINDS, SCENARIO_
 from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
-from scheduler.services.actors import ActorFinder
-from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_configuration_change
-from scheduler.services.restrictions import Reader, get_visible_clusters
+from scheduler.services.accounts.restrictions import Reader, get_visible_clusters
+from scheduler.services.edits.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_configuration_change
+from scheduler.services.writing.actors import ActorFinder
 
 KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "TieWinnerChosen", "Reset")
 MAX_EVENTS = 50_000  # events examined per cluster

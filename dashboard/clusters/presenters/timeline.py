@@ -14,7 +14,7 @@ from scheduler.engine.objects import select_kinds
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.models import Cluster, Event
-from scheduler.services.edit_wording import describe_carried_edit
+from scheduler.services.edits.edit_wording import describe_carried_edit
 from scheduler.store.step_references import count_steps
 
 WORKLOADS = select_kinds(lambda kind: kind.is_simulated)

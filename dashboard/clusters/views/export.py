@@ -17,7 +17,7 @@ from scheduler.models import Cluster
 from scheduler.reports.chrome_trace import write_chrome_trace
 from scheduler.reports.event_log import write_event_log
 from scheduler.selectors.past import objects_of
-from scheduler.services.coverage import describe_left_out, load_record
+from scheduler.services.resources.coverage import describe_left_out, load_record
 
 TABLES = (("pods-csv", "Pods"), ("cycles-csv", "Cycles"), ("moves-csv", "Moves"))
 

@@ -28,10 +28,15 @@ from scheduler.selectors.clock import present_us
 from scheduler.selectors.inventory import get_pools, get_workloads
 from scheduler.selectors.past import rows_of
 from scheduler.selectors.problems import peek_problem_count
-from scheduler.services.access import may_delete, may_restrict, may_write
-from scheduler.services.clusters import cluster_delete, cluster_describe
-from scheduler.services.restrictions import DemoVisitor, get_visible_clusters, get_visible_jobs, list_restrictions
-from scheduler.services.write_failures import correct_run_state
+from scheduler.services.accounts.access import may_delete, may_restrict, may_write
+from scheduler.services.accounts.restrictions import (
+    DemoVisitor,
+    get_visible_clusters,
+    get_visible_jobs,
+    list_restrictions,
+)
+from scheduler.services.resources.clusters import cluster_delete, cluster_describe
+from scheduler.services.writing.write_failures import correct_run_state
 
 EACH = 6
 TEXT_LIMIT = 300

@@ -30,10 +30,10 @@ from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
-from scheduler.services.access import may_create, may_write
-from scheduler.services.autoscaling import change_autoscaling
-from scheduler.services.restrictions import check_cluster_name
-from scheduler.services.undo import undo_range
+from scheduler.services.accounts.access import may_create, may_write
+from scheduler.services.accounts.restrictions import check_cluster_name
+from scheduler.services.edits.undo import undo_range
+from scheduler.services.resources.autoscaling import change_autoscaling
 
 SCENARIO_BYTES = 2 << 20
 STEPS_SHOWN = 100

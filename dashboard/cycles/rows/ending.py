@@ -6,8 +6,8 @@ from scheduler.analysis.settling import Ending
 from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, read_final_phase
 from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.services.edit_marks import load_edit_marks
-from scheduler.services.latest_change import list_effective_commands, select_kept, skip_inert_edits
+from scheduler.services.edits.latest_change import list_effective_commands, select_kept, skip_inert_edits
+from scheduler.services.writing.edit_marks import load_edit_marks
 
 
 def is_at_rest(cluster_id: int, state: Simulation, step_rows: RowsView | None) -> bool:

@@ -14,7 +14,7 @@ from scheduler.engine.objects import get_kind, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import remove_managers
 from scheduler.engine.objects.kinds import is_custom_kind
-from scheduler.services.sql import chunks
+from scheduler.services.writing.sql import chunks
 from scheduler.store.cache import LRUCache
 from scheduler.store.objects import list_generation_events, summarize_generations
 

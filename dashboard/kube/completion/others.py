@@ -14,7 +14,7 @@ from scheduler.engine.state.service_addresses import derive_cluster_ip, derive_n
 from scheduler.engine.validation.services import is_external
 from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values.quantity import canonical, parse
-from scheduler.services.unlogged import select_leases
+from scheduler.services.clients.unlogged import select_leases
 
 _CPU_TARGET = "targetCPUUtilizationPercentage"
 _LEASE_COUNT = "count/leases.coordination.k8s.io"

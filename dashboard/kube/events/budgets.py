@@ -9,7 +9,7 @@ from dashboard.kube.moment import Moment
 from scheduler.engine.objects import PodDisruptionBudget
 from scheduler.engine.state.disruption import KIND, selects_any_pod
 from scheduler.models import Event
-from scheduler.services.edit_marks import load_snapshot_seq
+from scheduler.services.writing.edit_marks import load_snapshot_seq
 
 _WRITES = Q(kind__in=("ObjectAdded", "ObjectUpdated", "ObjectPatched"), object_key__startswith=f"{KIND}/")
 

@@ -13,7 +13,7 @@ from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.services.sql import chunks
+from scheduler.services.writing.sql import chunks
 
 _MAX_RECORDS = 1_000
 _MAX_SEARCHED = 50_000  # events of the log, whose payloads have no index

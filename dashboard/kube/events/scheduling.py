@@ -6,7 +6,7 @@ from dashboard.kube.event_forms import convert_event
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import dig
 from scheduler.engine.objects.base import Manifest
-from scheduler.services import api_requests
+from scheduler.services.clients import api_requests
 
 _PODS = Resource("Pod", "v1", "pods", is_namespaced=True)
 _REASONS = ("Scheduled", "FailedScheduling")

@@ -17,7 +17,7 @@ from scheduler.engine.objects.pods import is_unassigned
 from scheduler.engine.volumes.claims import class_name, iter_claim_names
 from scheduler.engine.volumes.reclaiming import NO_RECYCLER
 from scheduler.models import Event
-from scheduler.services.edit_marks import load_snapshot_seq
+from scheduler.services.writing.edit_marks import load_snapshot_seq
 
 _SOURCE = "persistentvolume-controller"
 _NEW_CLAIMS = Q(kind="ObjectAdded", object_key__startswith=f"{CLAIM}/") & ~Q(payload__contains='"Bound"')

@@ -15,7 +15,7 @@ from scheduler import store
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.models.unlogged import UnloggedWrite
-from scheduler.services import unlogged
+from scheduler.services.clients import unlogged
 
 
 def build_write_version(seq: int, number: int) -> Version:

@@ -8,7 +8,7 @@ from dashboard.kube.reading import get_place, list_objects
 from dashboard.kube.unlogged import build_write_version, choose_object, count_writes, load_writes
 from dashboard.kube.versions import Version, read_version
 from scheduler.engine.objects.base import Manifest
-from scheduler.services import unlogged
+from scheduler.services.clients import unlogged
 
 _BATCH_WRITES = 200
 

@@ -35,9 +35,9 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
 from scheduler.engine.values.suffixes import SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix
 from scheduler.manifests.admit import InvalidObject
-from scheduler.services.api_requests import ObjectExists, ObjectMissing
-from scheduler.services.projection.tables import select_row
-from scheduler.services.unlogged import append_write, check_room, lock_cluster, select_leases
+from scheduler.services.clients.api_requests import ObjectExists, ObjectMissing
+from scheduler.services.clients.unlogged import append_write, check_room, lock_cluster, select_leases
+from scheduler.services.writing.projection.tables import select_row
 
 _MAX_BYTES = 16 << 10
 

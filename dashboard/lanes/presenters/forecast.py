@@ -19,7 +19,7 @@ from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import group_workloads
 from scheduler.reports.short_names import add_node_names
 from scheduler.selectors.node_names import load_node_names
-from scheduler.services.edit_wording import describe_edit
+from scheduler.services.edits.edit_wording import describe_edit
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.node_ends import find_redrawn_owners
 from scheduler.what_if.forecast.pairs import RunPair

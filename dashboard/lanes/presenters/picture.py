@@ -21,10 +21,10 @@ from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects, read_effec
 from scheduler.selectors.history import RecordedRun, find_run
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.node_names import load_node_names
-from scheduler.services.edit_marks import EditMark, load_edit_marks
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.history import is_in_lineage
-from scheduler.services.latest_change import LatestChange, find_latest_change
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.edits.latest_change import LatestChange, find_latest_change
+from scheduler.services.writing.edit_marks import EditMark, load_edit_marks
 from scheduler.store.clusters import load_edit_rows
 
 _MAX_MARKS = 40  # of edits, and of other marks

@@ -25,9 +25,9 @@ from dashboard.learn.saving import write_lesson
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.models import Case, Cluster
 from scheduler.selectors.past import as_of
-from scheduler.services.access import may_create, may_view_sensitive
-from scheduler.services.cases import case_create, case_delete, case_replace, may_change_case
-from scheduler.services.restrictions import get_visible_cases
+from scheduler.services.accounts.access import may_create, may_view_sensitive
+from scheduler.services.accounts.restrictions import get_visible_cases
+from scheduler.services.loading.cases import case_create, case_delete, case_replace, may_change_case
 
 RESERVED = "new"
 View = Callable[..., HttpResponseBase]

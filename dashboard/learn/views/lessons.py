@@ -34,12 +34,12 @@ from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import Attempt
-from scheduler.services.access import may_create
-from scheduler.services.cases import may_change_case
-from scheduler.services.clusters import cluster_create
-from scheduler.services.edit_marks import mark_snapshot
-from scheduler.services.restrictions import Reader, get_visible_cases, inherit_restrictions
-from scheduler.services.scenarios import scenario_load
+from scheduler.services.accounts.access import may_create
+from scheduler.services.accounts.restrictions import Reader, get_visible_cases, inherit_restrictions
+from scheduler.services.loading.cases import may_change_case
+from scheduler.services.resources.clusters import cluster_create
+from scheduler.services.running.scenarios import scenario_load
+from scheduler.services.writing.edit_marks import mark_snapshot
 
 STAGES = ("filter", "score", "pick", "answer")
 IN_PROCESS = "Lessons are scored in process."

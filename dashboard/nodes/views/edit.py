@@ -19,7 +19,7 @@ from scheduler.engine.state.node_copies import list_taken_node_names
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Node
 from scheduler.selectors.past import read_state
-from scheduler.services.node_changes import MAX_CLONES, new_names
+from scheduler.services.resources.node_changes import MAX_CLONES, new_names
 
 LISTED_CLONES = 3  # clone names listed in the preview, besides the last
 

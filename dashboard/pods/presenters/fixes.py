@@ -17,9 +17,9 @@ from scheduler.fixes.report import build_remedy, describe_success, encode_fix, l
 from scheduler.fixes.search import Search, Tried
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import report_change
-from scheduler.services.mirrors import get_context
-from scheduler.services.objects import manifest_of
-from scheduler.services.pods import get_pod_key
+from scheduler.services.resources.mirrors import get_context
+from scheduler.services.resources.objects import manifest_of
+from scheduler.services.resources.pods import get_pod_key
 
 BUDGET_SECONDS = 0.35
 

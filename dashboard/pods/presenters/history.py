@@ -10,7 +10,7 @@ from scheduler.engine.formatting import age
 from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.services.actors import ActorFinder
+from scheduler.services.writing.actors import ActorFinder
 
 LINES = 200
 SIGNS = {"bound": "tick", "unschedulable": "cross", "error": "warn"}

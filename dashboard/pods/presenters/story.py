@@ -22,9 +22,9 @@ from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.node_names import load_node_names
 from scheduler.selectors.rejections import has_launched_node
-from scheduler.services.actors import ActorFinder
-from scheduler.services.edit_marks import load_edit_marks
-from scheduler.services.history import is_in_lineage
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.writing.actors import ActorFinder
+from scheduler.services.writing.edit_marks import load_edit_marks
 
 _MAX_MOVES = 200
 _LEAST_US = 1000  # of a duration worth telling

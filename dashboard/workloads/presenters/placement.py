@@ -29,7 +29,7 @@ from scheduler.models import Cluster
 from scheduler.reports.page_picture import PagePicture, draw_for_page
 from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.selectors.edits import EditLog
-from scheduler.services.fixes import build_placement_remedy
+from scheduler.services.trials.fixes import build_placement_remedy
 
 _BRICK_MEANINGS = {"selected": "of this workload", "arrives": "of this workload, placed in simulation"}
 _GAUGE_MEANINGS = {"selected": "has a pod of this workload", "arrives": "got a pod of it in simulation"}

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.objects import HorizontalPodAutoscaler, api_kind, get_kind
-from scheduler.services.workloads import explain_replica_override
+from scheduler.services.resources.workloads import explain_replica_override
 
 _UNSCALED = {
     "DaemonSet": "A DaemonSet runs one pod on each eligible node, and cannot be scaled.",

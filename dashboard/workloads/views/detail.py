@@ -36,8 +36,8 @@ from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
 from scheduler.selectors.placement_record import load_placement_records
 from scheduler.selectors.problems import get_quick_audit
-from scheduler.services.mirrors import get_context
-from scheduler.services.pods import get_pod_key
+from scheduler.services.resources.mirrors import get_context
+from scheduler.services.resources.pods import get_pod_key
 
 LISTED_PODS = 50
 

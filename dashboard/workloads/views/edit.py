@@ -15,7 +15,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.resources.workloads import workloads_scale
 
 MAX_REPLICAS = 1_000_000
 

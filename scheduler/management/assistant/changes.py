@@ -32,10 +32,10 @@ from scheduler.manifests.limits import MIB
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, Step, read_scenario
 from scheduler.manifests.sensitive import restore_values
-from scheduler.services.objects import apply_manifests
-from scheduler.services.settling import MAX_STEPS
-from scheduler.services.what_if import MAX_TEXT_BYTES
-from scheduler.services.workloads import explain_replica_override
+from scheduler.services.analyses.what_if import MAX_TEXT_BYTES
+from scheduler.services.resources.objects import apply_manifests
+from scheduler.services.resources.workloads import explain_replica_override
+from scheduler.services.writing.settling import MAX_STEPS
 from scheduler.what_if.edit_effects import weigh_edit
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast

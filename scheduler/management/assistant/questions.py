@@ -22,8 +22,8 @@ from scheduler.manifests.reading import Progress
 from scheduler.manifests.redaction import note_missing_values
 from scheduler.reports import what_if_text
 from scheduler.reports.text import Heading
-from scheduler.services.what_if import parse_question
-from scheduler.services.what_if_fields import OPTION_FIELDS
+from scheduler.services.analyses.what_if import parse_question
+from scheduler.services.analyses.what_if_fields import OPTION_FIELDS
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import USAGES, Kind
 from scheduler.what_if.result import ObjectProblem, WorkloadResult

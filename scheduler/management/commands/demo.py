@@ -10,8 +10,8 @@ from scheduler.manifests.demo import AUTOSCALED_NAME, CLASSIC_NAME, DEMO_NAME, R
 from scheduler.manifests.demo.lab import LAB_NAME
 from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.manifests.demo.tour import TOUR_NAME
-from scheduler.services.imports import DEMOS
-from scheduler.services.production_demo import create_production
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.loading.production_demo import create_production
 
 
 class Command(PodiumCommand):

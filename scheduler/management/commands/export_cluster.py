@@ -13,8 +13,8 @@ from scheduler.management.running import cluster_named
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.list_writer import write_json, write_yaml
 from scheduler.models import Cluster
-from scheduler.services.coverage import describe_left_out, load_record
-from scheduler.services.past import objects_at
+from scheduler.services.resources.coverage import describe_left_out, load_record
+from scheduler.services.writing.past import objects_at
 
 EXAMPLE = "Example: %(prog)s demo --at 120 > demo-event-120.yaml"
 

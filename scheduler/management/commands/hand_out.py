@@ -12,10 +12,10 @@ from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.models import Cluster
 from scheduler.models.access import Ownership
-from scheduler.services.access import may_write
-from scheduler.services.handouts import hand_out_copy, protect_original
-from scheduler.services.members import add_member, check_new_members, is_mapped_group
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.accounts.access import may_write
+from scheduler.services.accounts.members import add_member, check_new_members, is_mapped_group
+from scheduler.services.accounts.restrictions import get_visible_clusters
+from scheduler.services.loading.handouts import hand_out_copy, protect_original
 
 _SHOWS_VALUES = {"shown": True, "masked": False}
 

@@ -34,8 +34,8 @@ from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.live.kubeconfig import Context, find_context
 from scheduler.manifests.report import Report
 from scheduler.manifests.sources import Source, sources_of
-from scheduler.services.imports import Imported, cluster_import
-from scheduler.services.snapshot_analyses import analyze_snapshot
+from scheduler.services.loading.imports import Imported, cluster_import
+from scheduler.services.writing.snapshot_analyses import analyze_snapshot
 
 INTERRUPTED = 130
 EXAMPLE = f"To dump a cluster: {DUMP}"

@@ -8,7 +8,7 @@ from argparse import ArgumentParser
 from typing import Any
 
 from scheduler.management.output import PodiumCommand
-from scheduler.services.import_jobs import job_run
+from scheduler.services.loading.import_jobs import job_run
 
 NICE = 5
 _PR_SET_PDEATHSIG = 1

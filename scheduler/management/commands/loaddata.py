@@ -13,7 +13,7 @@ from scheduler.management.output import PodiumCommand
 from scheduler.models import Cluster, Event
 from scheduler.models.transactions import record_pending_write
 from scheduler.models.writes import DerivedModel, is_loading_fixtures
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 
 
 class Command(PodiumCommand, loaddata.Command):

@@ -5,7 +5,7 @@ from typing import Any
 
 from scheduler.management.output import PodiumCommand
 from scheduler.models import Cluster
-from scheduler.services.restrictions import list_restrictions, restrict_cluster
+from scheduler.services.accounts.restrictions import list_restrictions, restrict_cluster
 
 
 class Command(PodiumCommand):

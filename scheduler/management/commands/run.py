@@ -15,8 +15,8 @@ from scheduler.management.simulate_text import describe_refused_steps
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
 from scheduler.selectors.steps import describe_finished_run, load_refused_steps
 from scheduler.services import run_pause, run_start
-from scheduler.services.profiles import change_version
-from scheduler.services.write_failures import STOP_REASON
+from scheduler.services.resources.profiles import change_version
+from scheduler.services.writing.write_failures import STOP_REASON
 
 INTERRUPTED = 130
 

@@ -7,7 +7,7 @@ from typing import Any
 from scheduler.management.managed_mirrors import supervise_mirrors
 from scheduler.management.output import PodiumCommand
 from scheduler.runner import Runner
-from scheduler.services.import_jobs import sweep_until
+from scheduler.services.loading.import_jobs import sweep_until
 
 
 class Command(PodiumCommand):

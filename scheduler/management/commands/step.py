@@ -13,7 +13,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import summarize_step
 from scheduler.services import cycle_step, cycle_step_phase, event_step, take_step
-from scheduler.services.profiles import change_version
+from scheduler.services.resources.profiles import change_version
 
 
 class Command(PodiumCommand):

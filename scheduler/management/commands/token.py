@@ -9,7 +9,7 @@ from django.core.management.base import CommandError
 
 from scheduler.management.output import PodiumCommand
 from scheduler.models.access import ApiToken
-from scheduler.services.tokens import DEFAULT_DAYS, create_api_token, revoke_tokens
+from scheduler.services.accounts.tokens import DEFAULT_DAYS, create_api_token, revoke_tokens
 
 
 class Command(PodiumCommand):

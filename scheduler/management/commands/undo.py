@@ -8,8 +8,8 @@ from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.models import Cluster
 from scheduler.services import cluster_reset, undo, undoable
-from scheduler.services.clusters import check_reset_target
-from scheduler.services.commit import check_writable
+from scheduler.services.resources.clusters import check_reset_target
+from scheduler.services.writing.commit import check_writable
 
 
 class Command(PodiumCommand):

@@ -24,8 +24,8 @@ from scheduler.mirror.source import Source
 from scheduler.mirror.watcher import Watcher
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
-from scheduler.services import mirrors
-from scheduler.services.clusters import validate_cluster
+from scheduler.services.resources import mirrors
+from scheduler.services.resources.clusters import validate_cluster
 
 INTERRUPTED = 130
 

@@ -12,8 +12,8 @@ from dashboard.access import may_view_values
 from scheduler import services
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster, Event, Pod
-from scheduler.services.access import may_view_sensitive
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.access import may_view_sensitive
+from scheduler.services.accounts.restrictions import restrict_cluster
 from tests.dashboard.kube.client import PODS, KubeClient, build_pod, require_success
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.builders import a_cluster

@@ -11,10 +11,11 @@ from django.urls import reverse
 
 from scheduler.models import Cluster
 from scheduler.models.access import Ancestor, Restriction
-from scheduler.services import cluster_branch, handouts
-from scheduler.services.identities import sync_oidc_user
-from scheduler.services.restrictions import get_visible_clusters, restrict_cluster
-from scheduler.services.tokens import create_api_token
+from scheduler.services import cluster_branch
+from scheduler.services.accounts.identities import sync_oidc_user
+from scheduler.services.accounts.restrictions import get_visible_clusters, restrict_cluster
+from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.loading import handouts
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.builders import a_cluster
 

@@ -10,7 +10,7 @@ from django.test import Client
 from django.utils import timezone
 
 from scheduler.management.bootstrap import create_admin_token
-from scheduler.services.login_links import create_token
+from scheduler.services.accounts.login_links import create_token
 from tests.scheduler.builders import a_cluster
 
 

@@ -14,9 +14,14 @@ from dashboard.board.frames.consumers import FrameConsumer
 from scheduler import services
 from scheduler.models import Case, Cluster, Job, Node
 from scheduler.models.mirror import Mirror
-from scheduler.services import import_jobs
-from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs, may_view_cluster, restrict_cluster
-from scheduler.services.roles import create_roles
+from scheduler.services.accounts.restrictions import (
+    get_visible_clusters,
+    get_visible_jobs,
+    may_view_cluster,
+    restrict_cluster,
+)
+from scheduler.services.accounts.roles import create_roles
+from scheduler.services.loading import import_jobs
 from tests.dashboard.imports.import_page import a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.dashboard.sockets import Socket

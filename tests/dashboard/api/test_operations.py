@@ -11,9 +11,9 @@ from scheduler import execution, services
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.models import Cluster, Event, KubeObject, Pod
 from scheduler.models.mirror import Mirror
-from scheduler.services import import_jobs
-from scheduler.services.restrictions import restrict_cluster
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.loading import import_jobs
 from tests.dashboard.imports.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user

@@ -6,7 +6,7 @@ from channels.layers import get_channel_layer
 from config.asgi import application
 from dashboard.board.schemas import Hello
 from scheduler import services
-from scheduler.services.notifications import group_of
+from scheduler.services.writing.notifications import group_of
 from tests.dashboard.shapes import faults
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster
@@ -37,6 +37,6 @@ async def step(cluster):
 
 def create_silent_cluster(monkeypatch):
     """Return a cluster whose writes notify nobody."""
-    monkeypatch.setattr(services.notifications, "send", lambda *args: True)
-    monkeypatch.setattr(services.cycles, "send", lambda *args: True)
+    monkeypatch.setattr("scheduler.services.writing.notifications.send", lambda *args: True)
+    monkeypatch.setattr("scheduler.services.running.cycles.send", lambda *args: True)
     return a_cluster(nodes=3, pods=5, bound=0, name="demo")

@@ -21,7 +21,7 @@ from dashboard.board.frames.presenters import FramePresenter
 from dashboard.routing import websocket_urlpatterns
 from scheduler import services
 from scheduler.models import Cluster
-from scheduler.services.notifications import group_of
+from scheduler.services.writing.notifications import group_of
 from tests.dashboard.board.listening import create_silent_cluster, opened, say, socket, step
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster

@@ -7,7 +7,7 @@ import pytest
 from scheduler import services
 from scheduler.compat.harm_at_end import load_groups_at_end
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if_tasks
+from scheduler.services.analyses import what_if_tasks
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, import_production
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame, fetch_timeline

@@ -14,9 +14,9 @@ from scheduler.manifests.recorded_run import record_run
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import cycle_record, last_cycle
 from scheduler.selectors.edits import load_edits
-from scheduler.services import forecasts
-from scheduler.services.projection.rebuild import differences
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.trials import forecasts
+from scheduler.services.writing.projection.rebuild import differences
 from scheduler.what_if.forecast.wording import describe_forecast
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status
 from tests.scheduler.builders import a_cluster, a_node

@@ -13,7 +13,7 @@ from dashboard.board.frames.schemas import Rights
 from dashboard.board.poller import read_status
 from scheduler import services
 from scheduler.models.access import Ownership
-from scheduler.services.restrictions import is_cluster_hidden, restrict_cluster
+from scheduler.services.accounts.restrictions import is_cluster_hidden, restrict_cluster
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_cluster
 

@@ -16,8 +16,8 @@ from scheduler.services import (
     objects_delete,
     take_step,
 )
-from scheduler.services.history import versions
-from scheduler.services.nodes import nodes_cordon
+from scheduler.services.edits.history import versions
+from scheduler.services.resources.nodes import nodes_cordon
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.what_if.manifests import deployment
 

@@ -11,7 +11,7 @@ from scheduler import services, store
 from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services import cycle_step, node_delete
-from scheduler.services.mirrors import create_mirror
+from scheduler.services.resources.mirrors import create_mirror
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -16,9 +16,9 @@ from scheduler import services, store
 from scheduler.engine.errors import Refused
 from scheduler.selectors import node_names
 from scheduler.selectors.node_names import load_node_names
-from scheduler.services import retention
-from scheduler.services.history import is_in_lineage
-from scheduler.services.imports import DEMOS
+from scheduler.services.edits.history import is_in_lineage
+from scheduler.services.loading import retention
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.dock.builders import send_edit
 from tests.dashboard.board.edits.forecasting import begin_change, finish_run
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame

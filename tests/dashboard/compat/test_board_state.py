@@ -6,7 +6,7 @@ from dashboard.compat.board_schemas import BoardState
 from dashboard.compat.board_state import board_state
 from scheduler import services
 from scheduler.selectors import steps
-from scheduler.services.imports import autoscaled_create, rollout_create
+from scheduler.services.loading.imports import autoscaled_create, rollout_create
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

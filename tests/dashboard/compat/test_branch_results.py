@@ -8,9 +8,9 @@ from scheduler import store
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.selectors.problems import get_audit
-from scheduler.services import what_if
-from scheduler.services.imports import cluster_import
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.loading.imports import cluster_import
 from scheduler.what_if.question import Question
 from tests.dashboard.what_if.pages import read_heading
 from tests.scheduler.builders import a_cluster

@@ -104,7 +104,7 @@ def test_what_is_wrong_with_a_branch_takes_it_back(cluster, browser, monkeypatch
     def refused(*_):
         raise services.Busy("Others are at work.")
 
-    monkeypatch.setattr("scheduler.services.fixes._apply_remedy", refused)
+    monkeypatch.setattr("scheduler.services.trials.fixes._apply_remedy", refused)
     answer = opened(cluster, browser, fix=fix["id"], seq=cluster.seq)
     assert (answer.status_code, answer.json()["error"]) == (409, "Others are at work.")
     assert Cluster.objects.count() == 1

@@ -4,9 +4,9 @@ import pytest
 
 from scheduler import services, store
 from scheduler.engine.objects import merge_patch
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.resources.workloads import workloads_scale
 from tests import twins
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit

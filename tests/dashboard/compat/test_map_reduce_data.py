@@ -5,7 +5,7 @@ from django.test import Client
 
 from dashboard.cycles.schemas import MapReduceView
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node
 

@@ -5,8 +5,8 @@ import pytest
 from scheduler import store
 from scheduler.engine.commands import UpdateObject
 from scheduler.selectors.problems import get_audit, get_remedies
-from scheduler.services.commit import execute
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.writing.commit import execute
 from tests.dashboard.what_if.pages import read_heading
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -8,7 +8,7 @@ from django.urls import reverse
 from dashboard.board.edits import forecast_progress
 from scheduler import services
 from scheduler.engine.errors import Refused
-from scheduler.services import what_if
+from scheduler.services.analyses import what_if
 from tests.dashboard.compat.old_routes import OLD_ROUTES
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -136,5 +136,5 @@ def test_a_forecast_that_is_under_way_shows_its_progress(cluster, admin_client, 
 
 
 def test_a_forecast_that_fails_has_no_rows(cluster, browser):
-    with patch("scheduler.services.forecasts.get_pair", side_effect=Refused("the log is faulty.")):
+    with patch("scheduler.services.trials.forecasts.get_pair", side_effect=Refused("the log is faulty.")):
         assert browser.get("/c/demo/edits/forecast/rows.json").status_code == 404

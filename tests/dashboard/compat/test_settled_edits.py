@@ -13,7 +13,7 @@ from scheduler.manifests.export import cluster_objects
 from scheduler.models import Pod
 from scheduler.models.edit import Edit
 from scheduler.selectors.problems import get_audit
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.resources.workloads import workloads_scale
 from tests.dashboard.board.edits.editing import (
     DEPLOYMENT,
     PAGE,

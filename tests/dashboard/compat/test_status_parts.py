@@ -8,8 +8,8 @@ import pytest
 from dashboard.compat import forecast_waits
 from scheduler import services
 from scheduler.models.edit import Edit
-from scheduler.services import forecasts
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.trials import forecasts
 from tests.dashboard.board.status.status_line import read_sentence
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment
 from tests.dashboard.roles import create_user, log_in

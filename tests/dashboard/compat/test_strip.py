@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.lanes.drawn_queues import check_picture
 from tests.scheduler.random_life import Life
 

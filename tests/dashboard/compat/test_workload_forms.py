@@ -7,7 +7,7 @@ import pytest
 from scheduler import services
 from scheduler.engine.settings import Settings, set_version
 from scheduler.models import Cluster
-from scheduler.services.objects import manifest_of
+from scheduler.services.resources.objects import manifest_of
 from tests.dashboard.board.frames.fetching import fetch_status_text
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.management.builders import NODE, build_workload

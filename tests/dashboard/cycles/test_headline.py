@@ -3,7 +3,7 @@
 import pytest
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

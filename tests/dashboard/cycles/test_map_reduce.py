@@ -8,7 +8,7 @@ from dashboard.nodes.presenters.recent_cycles import load_recent_cycles, summari
 from scheduler import execution, services
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.values.draw import draw
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod

@@ -6,7 +6,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from django.test import Client
 
 from scheduler.models import Job
-from scheduler.services import import_jobs
+from scheduler.services.loading import import_jobs
 
 GOOD = "apiVersion: v1\nkind: Node\nmetadata:\n  name: n1\nstatus:\n  allocatable:\n    cpu: 4\n"
 BAD = GOOD + "---\napiVersion: v1\nkind: Pod\nmetadata:\n  name: p\nspec:\n  containers: []\n  <b>: 1\n"

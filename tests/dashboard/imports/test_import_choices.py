@@ -6,7 +6,7 @@ import json
 import pytest
 
 from scheduler.models import Event, Job, QueueEntry
-from scheduler.services.import_jobs import job_run
+from scheduler.services.loading.import_jobs import job_run
 from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.manifests.api_server import PODS, TOKEN, api
 from tests.manifests.descriptions import NODE, POD

@@ -15,9 +15,10 @@ from dashboard.imports.presenters import list_steps
 from scheduler import store
 from scheduler.manifests.spool import Spool
 from scheduler.models import Cluster, Job, UploadChunk
-from scheduler.services import import_jobs, job_files, tasks, uploads
-from scheduler.services.import_jobs import TASK, job_run
-from scheduler.services.staging import Staging
+from scheduler.services import tasks
+from scheduler.services.loading import import_jobs, job_files, uploads
+from scheduler.services.loading.import_jobs import TASK, job_run
+from scheduler.services.writing.staging import Staging
 from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 
 pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]

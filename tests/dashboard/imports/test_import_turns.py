@@ -6,7 +6,7 @@ import pytest
 from django.db import OperationalError, connection
 
 from scheduler.models import Job
-from scheduler.services import import_jobs, job_files
+from scheduler.services.loading import import_jobs, job_files
 from tests.dashboard.imports.import_page import home  # noqa: F401
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only, pytest.mark.usefixtures("home")]

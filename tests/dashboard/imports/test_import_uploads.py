@@ -10,7 +10,7 @@ from django.test import Client
 
 from dashboard import uploads
 from dashboard.uploads import MIB, BoundedBodies
-from scheduler.services import write_failures
+from scheduler.services.writing import write_failures
 
 pytestmark = pytest.mark.database_specific
 

@@ -15,8 +15,8 @@ from dashboard.templatetags.imports import highlight
 from dashboard.templatetags.podium import describe_snapshot
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.models import Cluster, Job, Node, Pod
-from scheduler.services import import_jobs
-from scheduler.services.import_jobs import job_run
+from scheduler.services.loading import import_jobs
+from scheduler.services.loading.import_jobs import job_run
 from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.playing import is_keyed

@@ -10,8 +10,8 @@ from django.urls import reverse
 
 from dashboard.imports import forms
 from scheduler.models import Job, Node, UploadChunk
-from scheduler.services import import_jobs, uploads
-from scheduler.services.tokens import create_api_token
+from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.loading import import_jobs, uploads
 from tests.dashboard.imports.import_page import BAD, a_file, browser, home, post, sent, user
 from tests.scheduler.builders import a_cluster, a_node
 

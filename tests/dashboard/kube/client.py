@@ -4,8 +4,8 @@ import json
 
 from django.test import Client
 
-from scheduler.services.steps import take_step
-from scheduler.services.tokens import create_api_token
+from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.running.steps import take_step
 
 PODS = "api/v1/namespaces/default/pods"
 CONFIG_MAPS = "api/v1/namespaces/default/configmaps"

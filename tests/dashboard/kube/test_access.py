@@ -10,9 +10,9 @@ from django.core.management import call_command
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.models.access import ApiToken
 from scheduler.models.mirror import Mirror
-from scheduler.services import tokens
-from scheduler.services.objects import manifest_of
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts import tokens
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.resources.objects import manifest_of
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, TABLE, KubeClient, build_deployment, build_pod
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.builders import a_cluster

@@ -8,8 +8,8 @@ from scheduler.admin.history import entries
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED, MANAGERS_ANNOTATION
 from scheduler.models import Event
-from scheduler.services.history import edit_undo, versions
-from scheduler.services.objects import manifest_of
+from scheduler.services.edits.history import edit_undo, versions
+from scheduler.services.resources.objects import manifest_of
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, build_deployment, require_success
 
 WEB, MAP = f"{DEPLOYMENTS}/web", f"{CONFIG_MAPS}/map"

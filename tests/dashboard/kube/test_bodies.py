@@ -9,7 +9,7 @@ import pytest
 from dashboard.kube.bodies import _MAX_BODY_BYTES, _MAX_DEPTH
 from dashboard.kube.errors import StatusError
 from dashboard.kube.protobuf import decode_protobuf
-from scheduler.services.objects import object_create
+from scheduler.services.resources.objects import object_create
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
 from tests.dashboard.roles import create_user
 

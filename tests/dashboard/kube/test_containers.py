@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.services.projection.rebuild import differences
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod
 
 

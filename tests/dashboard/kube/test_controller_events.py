@@ -6,8 +6,8 @@ import pytest
 
 from dashboard.kube.events import records
 from scheduler import store
-from scheduler.services import imports
-from scheduler.services.clusters import cluster_reset
+from scheduler.services.loading import imports
+from scheduler.services.resources.clusters import cluster_reset
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user
 

@@ -11,9 +11,9 @@ from scheduler.engine.state import definitions
 from scheduler.engine.validation.definitions import validate_definition
 from scheduler.models import KubeObject
 from scheduler.models.edit import Edit
-from scheduler.services.branch import cluster_branch
-from scheduler.services.objects import object_delete, objects_apply
-from scheduler.services.undo import undo, undo_to
+from scheduler.services.edits.undo import undo, undo_to
+from scheduler.services.loading.branch import cluster_branch
+from scheduler.services.resources.objects import object_delete, objects_apply
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, require_success
 from tests.dashboard.kube.watches import Watch, run_watching, summarize, switch_controllers
 from tests.dashboard.roles import create_user

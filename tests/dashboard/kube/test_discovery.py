@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from scheduler.services.profiles import change_version
+from scheduler.services.resources.profiles import change_version
 
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 BETA = AGGREGATED.replace("v2", "v2beta1")

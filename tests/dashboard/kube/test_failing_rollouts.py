@@ -7,8 +7,8 @@ from dashboard.common.links import get_object_url
 from scheduler.engine.commands import AdvanceToNextTimer
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
-from scheduler.services.commit import write
-from scheduler.services.projection.rebuild import differences
+from scheduler.services.writing.commit import write
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod, require_success
 

@@ -7,8 +7,8 @@ from dashboard.kube.moment import Moment
 from dashboard.kube.resources import parse_address
 from scheduler import store
 from scheduler.engine.settings import Settings
-from scheduler.services.steps import take_step
-from scheduler.services.undo import undo
+from scheduler.services.edits.undo import undo
+from scheduler.services.running.steps import take_step
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment, require_success
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster

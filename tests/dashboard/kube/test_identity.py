@@ -12,13 +12,13 @@ from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_ch
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state import uids
 from scheduler.manifests.scenario import read_scenario
-from scheduler.services.clock import clock_advance
-from scheduler.services.commit import execute
-from scheduler.services.objects import manifest_of, object_create, object_delete
-from scheduler.services.pods import pods_requeue
-from scheduler.services.projection.rebuild import differences
-from scheduler.services.scenarios import scenario_load
-from scheduler.services.undo import undo
+from scheduler.services.edits.undo import undo
+from scheduler.services.resources.objects import manifest_of, object_create, object_delete
+from scheduler.services.resources.pods import pods_requeue
+from scheduler.services.running.clock import clock_advance
+from scheduler.services.running.scenarios import scenario_load
+from scheduler.services.writing.commit import execute
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.kube.client import CONFIG_MAPS, PODS, KubeClient, build_pod, require_success
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import START_US, a_claim, a_cluster, a_pod, a_storage_class

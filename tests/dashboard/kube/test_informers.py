@@ -14,10 +14,10 @@ from scheduler import services
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster
-from scheduler.services.clusters import cluster_reset
-from scheduler.services.reruns import edit_at
-from scheduler.services.retention import prune_history
-from scheduler.services.steps import take_step
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.retention import prune_history
+from scheduler.services.resources.clusters import cluster_reset
+from scheduler.services.running.steps import take_step
 from tests.dashboard.kube.client import (
     CONFIG_MAPS,
     DEPLOYMENTS,

@@ -8,9 +8,9 @@ from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.values.endings import select_ending
 from scheduler.engine.workloads.indexes import format_indexes, iterate_free_indexes, parse_indexes
-from scheduler.services.commit import write
-from scheduler.services.objects import manifest_of
-from scheduler.services.undo import undoables
+from scheduler.services.edits.undo import undoables
+from scheduler.services.resources.objects import manifest_of
+from scheduler.services.writing.commit import write
 from scheduler.what_if.run import Run
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.dashboard.board.frames.fetching import fetch_status

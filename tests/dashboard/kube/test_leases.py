@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.models import Cluster
 from scheduler.models.unlogged import UnloggedWrite
-from scheduler.services import unlogged
+from scheduler.services.clients import unlogged
 from tests.dashboard.kube.client import PODS, build_pod, require_success
 from tests.dashboard.kube.watches import Informer, get_version, run_watching, watch
 

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.objects.karpenter import CatalogSpec, InstanceType
-from scheduler.services.objects import objects_apply
+from scheduler.services.resources.objects import objects_apply
 from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.board.status.status_line import read_note
 from tests.dashboard.kube.client import PODS, build_pod

@@ -8,10 +8,10 @@ from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
-from scheduler.services.access import WRITE
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.projection.rebuild import differences
-from scheduler.services.steps import take_step
+from scheduler.services.accounts.access import WRITE
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.running.steps import take_step
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.kube.client import (
     CONFIG_MAPS,
     DEPLOYMENTS,

@@ -18,11 +18,11 @@ from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.step_wording import describe_events
-from scheduler.services import own_scheduler
-from scheduler.services.commit import execute
-from scheduler.services.projection.rebuild import differences
-from scheduler.services.restrictions import restrict_cluster
-from scheduler.services.runs import run_live, run_pause
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.clients import own_scheduler
+from scheduler.services.running.runs import run_live, run_pause
+from scheduler.services.writing.commit import execute
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.kube.client import (

@@ -4,9 +4,9 @@ import pytest
 
 from scheduler.models.edit import Edit
 from scheduler.services import object_create
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.objects import object_delete
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.resources.objects import object_delete
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster

@@ -4,7 +4,7 @@ from string import Template
 
 import pytest
 
-from scheduler.services.clusters import cluster_reset
+from scheduler.services.resources.clusters import cluster_reset
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, build_deployment, build_pod
 from tests.dashboard.kube.read_cases import CASES, PARTIAL, PARTIAL_LIST, TABLE, build_config_map, describe_answer
 from tests.dashboard.kube.watches import get_version, watch

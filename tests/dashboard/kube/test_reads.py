@@ -8,8 +8,8 @@ from kubernetes.client import ApiClient, models
 
 from dashboard.kube.resources import list_resources
 from scheduler.engine.clock import parse_time
-from scheduler.services import imports
-from scheduler.services.steps import take_step
+from scheduler.services.loading import imports
+from scheduler.services.running.steps import take_step
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
 from tests.dashboard.roles import create_user
 

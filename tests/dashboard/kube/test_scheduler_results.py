@@ -9,7 +9,7 @@ from scheduler.engine.objects.result_annotations import FILTERS, FINAL_SCORES, R
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
-from scheduler.services.projection.rebuild import differences
+from scheduler.services.writing.projection.rebuild import differences
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.kube.client import PODS, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_pod, fail, list_cycles, read_status, read_text

@@ -6,7 +6,7 @@ import pytest
 
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock
-from scheduler.services.commit import write
+from scheduler.services.writing.commit import write
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.kube.client import DEPLOYMENTS, build_deployment, require_success
 from tests.dashboard.kube.status_cases import CASES, DEADLINE_SECONDS, RECORDING, play_case

@@ -9,9 +9,9 @@ from dashboard.profiles.weights import build_weights_change, save_weights
 from scheduler import store
 from scheduler.engine.objects import merge_patch
 from scheduler.services import objects_apply
-from scheduler.services.edit_marks import group_commands
-from scheduler.services.edit_summaries import summarize_command
-from scheduler.services.tries import try_change
+from scheduler.services.edits.edit_summaries import summarize_command
+from scheduler.services.trials.tries import try_change
+from scheduler.services.writing.edit_marks import group_commands
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, build_deployment, build_pod, require_success
 
 pytestmark = pytest.mark.sqlite_only

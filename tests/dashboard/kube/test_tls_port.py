@@ -8,7 +8,7 @@ from asgiref.testing import ApplicationCommunicator
 
 from config.asgi import kube_application
 from scheduler.models.access import ApiToken
-from scheduler.services.tokens import create_api_token, revoke_tokens
+from scheduler.services.accounts.tokens import create_api_token, revoke_tokens
 from tests.dashboard.kube.client import PODS, KubeClient, build_pod
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_cluster

@@ -6,8 +6,8 @@ import pytest
 
 from dashboard.kube import turns, watching
 from scheduler.models import Cluster
-from scheduler.services import notifications
-from scheduler.services.clusters import cluster_reset
+from scheduler.services.resources.clusters import cluster_reset
+from scheduler.services.writing import notifications
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_deployment, build_own_pod, fail, list_waiting
 from tests.dashboard.kube.watches import Watch, get_version, run_watching, summarize, switch_controllers, watch

@@ -15,11 +15,11 @@ from scheduler import services
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
 from scheduler.models.access import ApiToken
-from scheduler.services.clusters import cluster_reset
-from scheduler.services.reruns import edit_at
-from scheduler.services.restrictions import restrict_cluster
-from scheduler.services.steps import take_step
-from scheduler.services.tokens import revoke_tokens
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.accounts.tokens import revoke_tokens
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.resources.clusters import cluster_reset
+from scheduler.services.running.steps import take_step
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, TABLE, KubeClient, build_deployment, build_pod
 from tests.dashboard.kube.watches import Watch, get_version, run_watching, summarize, switch_controllers, watch
 from tests.dashboard.roles import create_user

@@ -7,7 +7,7 @@ import pytest
 from dashboard.board.edits.menu import build_edit_menu
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
-from scheduler.services.objects import manifest_of
+from scheduler.services.resources.objects import manifest_of
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_status
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import ApiClient, create_user, log_in

@@ -10,9 +10,9 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.unlogged import UnloggedWrite
-from scheduler.services import unlogged
-from scheduler.services.clusters import cluster_reset
-from scheduler.services.undo import undoables
+from scheduler.services.clients import unlogged
+from scheduler.services.edits.undo import undoables
+from scheduler.services.resources.clusters import cluster_reset
 from tests.dashboard.kube.client import (
     EVENTS,
     NEWER_EVENTS,

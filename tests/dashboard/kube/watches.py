@@ -6,7 +6,7 @@ import msgspec
 from asgiref.sync import async_to_sync, sync_to_async
 
 from scheduler import store
-from scheduler.services.profiles import profile_change
+from scheduler.services.resources.profiles import profile_change
 from tests.dashboard.kube.client import require_success
 
 

@@ -7,11 +7,11 @@ import pytest
 from dashboard.lanes.presenters.axis import Axis
 from scheduler import services, store
 from scheduler.compat.what_if_branch import start_branch
-from scheduler.services.commit import write
-from scheduler.services.forecasts import get_forecast, list_edits_since, save_forecast
-from scheduler.services.imports import DEMOS
-from scheduler.services.reruns import edit_at
-from scheduler.services.retention import prune_history
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.loading.retention import prune_history
+from scheduler.services.trials.forecasts import get_forecast, list_edits_since, save_forecast
+from scheduler.services.writing.commit import write
 from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
 from tests.dashboard.board.frames.fetching import fetch_status, fetch_timeline

@@ -16,7 +16,8 @@ from scheduler.management.commands import watch
 from scheduler.models import Event
 from scheduler.models.mirror import DEFAULT_MAX_BYTES, Mirror
 from scheduler.selectors import owned_pods, queue_counts
-from scheduler.services import mirrors, retention
+from scheduler.services.loading import retention
+from scheduler.services.resources import mirrors
 from scheduler.store.size import read_size
 from tests.dashboard.mirror.builders import build_workloads
 from tests.scheduler.builders import a_pod

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from scheduler.models import Cluster, Pod
 from scheduler.models.mirror import Mirror
-from scheduler.services.retention import prune_history
+from scheduler.services.loading.retention import prune_history
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.manifests.api_server import api  # noqa: F401
 from tests.scheduler.builders import a_node, a_pod

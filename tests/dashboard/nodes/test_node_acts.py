@@ -15,7 +15,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.simulation.driver import Driver
 from scheduler.models import Cluster, Event, Node, Pod
-from scheduler.services.imports import rollout_create
+from scheduler.services.loading.imports import rollout_create
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.playing import run as run_rollout
 from tests.what_if.manifests import HOSTNAME, budget, deployment, running, workload

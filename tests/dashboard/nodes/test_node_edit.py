@@ -6,7 +6,7 @@ import pytest
 
 from scheduler import services
 from scheduler.models import Node
-from scheduler.services.node_changes import describe_over_capacity
+from scheduler.services.resources.node_changes import describe_over_capacity
 from tests.scheduler.builders import a_node, a_pod
 
 pytestmark = pytest.mark.django_db

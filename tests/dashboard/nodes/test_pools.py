@@ -6,7 +6,7 @@ from scheduler import services
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.objects.pool_labels import GKE_POOL
 from scheduler.engine.settings import NodeGroupSize, Settings
-from scheduler.services.imports import autoscaled_create
+from scheduler.services.loading.imports import autoscaled_create
 from tests.autoscaler_inputs import a_pool
 from tests.what_if.manifests import node, pod
 

@@ -10,7 +10,7 @@ from django.core.management import call_command
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.selectors.cycles import CycleRecord, cycle_records
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 
 
 def run_demo(name: str) -> list[CycleRecord]:

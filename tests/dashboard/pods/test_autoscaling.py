@@ -6,7 +6,7 @@ from django.contrib.auth.models import Permission, User
 from scheduler import store
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.roles import ApiClient, create_user
 from tests.diagnosis.autoscaled import AT_MAXIMUM, Dump

@@ -6,8 +6,8 @@ from django.utils.html import strip_tags
 from scheduler import services, store
 from scheduler.engine.errors import NotSimulated
 from scheduler.models import KubeObject
-from scheduler.services.pods import pods_clone
-from scheduler.services.undo import undo
+from scheduler.services.edits.undo import undo
+from scheduler.services.resources.pods import pods_clone
 from tests.engine.device_builders import (
     USES_TEMPLATE,
     a_claim_template,

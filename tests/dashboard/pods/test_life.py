@@ -4,7 +4,7 @@ import pytest
 
 from dashboard.pods.presenters.story import load_pod_life
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db

@@ -5,7 +5,7 @@ from django.urls import reverse
 
 from scheduler.diagnosis.findings import Status
 from scheduler.selectors.problems import get_audit
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

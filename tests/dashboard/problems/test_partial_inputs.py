@@ -8,7 +8,7 @@ from scheduler import services, store
 from scheduler.engine.commands import DrainNodes
 from scheduler.manifests.sources import Source
 from scheduler.selectors.run_losses import describe_losses
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.diagnosis.objects import event, merge, node, pod

@@ -18,7 +18,7 @@ from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.sources import Source
 from scheduler.models import Pod
 from scheduler.selectors.problems import get_audit, get_remedies
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.loading.imports import DEMOS, cluster_import
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.what_if.pages import read_heading
 from tests.diagnosis.finding_cases import QUIET

@@ -97,7 +97,9 @@ def test_the_profile_page_names_the_arguments_that_are_ignored(admin_client):
 
 
 def test_a_what_if_strategy_becomes_a_priority(admin_client, monkeypatch):
-    monkeypatch.setattr("scheduler.services.what_if_tasks.send_tasks", lambda *_: None)  # or a thread outlives the test
+    monkeypatch.setattr(
+        "scheduler.services.analyses.what_if_tasks.send_tasks", lambda *_: None
+    )  # or a thread outlives the test
     create()
     admin_client.post("/c/demo/what-if/start/", {"kind": "profile", "strategy": "MostAllocated"})
     configuration = WhatIfJob.objects.get().question["configuration"]

@@ -15,7 +15,7 @@ from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.config.args_types import ARGS
 from scheduler.engine.framework import Plugin
 from scheduler.models import Event, Pod
-from scheduler.services.edit_summaries import summarize_command
+from scheduler.services.edits.edit_summaries import summarize_command
 from tests.dashboard.profiles.profile_forms import TWO, forms_of, saved, saved_configuration
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

@@ -6,7 +6,7 @@ from scheduler import services
 from scheduler.models import Event
 from scheduler.selectors import moves as building
 from scheduler.selectors.moves import MoveFilter, count_moves, list_moves, tally_of
-from scheduler.services.projection.rebuild import rebuild
+from scheduler.services.writing.projection.rebuild import rebuild
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db

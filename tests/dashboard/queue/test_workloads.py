@@ -2,7 +2,7 @@
 
 from dashboard.queue.presenters import cards
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster, a_pod
 

@@ -13,9 +13,9 @@ from dashboard.saved_runs import document, extent
 from dashboard.saved_runs.parts import PartPool
 from scheduler import services
 from scheduler.models import Cluster, Event
-from scheduler.services.imports import DEMOS
-from scheduler.services.reruns import edit_at
-from scheduler.services.tokens import create_api_token
+from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.imports import DEMOS
 from tests import sensitive
 from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.dashboard.roles import create_user, log_in

@@ -10,7 +10,7 @@ from dashboard.compat.resting_stage import load_resting_reconcile
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
-from scheduler.services.edit_marks import load_edit_marks
+from scheduler.services.writing.edit_marks import load_edit_marks
 from scheduler.store.visibility import limit_values
 from tests.dashboard.uniteddeployments.united_page import made
 from tests.engine.workload_world import a_united_deployment

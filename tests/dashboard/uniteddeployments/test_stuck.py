@@ -6,7 +6,7 @@ from html import unescape
 import pytest
 
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch
 from tests.dashboard.board.table.reading import read_causes

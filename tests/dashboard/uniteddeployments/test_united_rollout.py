@@ -7,9 +7,9 @@ import pytest
 from scheduler import services
 from scheduler.engine.commands import UpdateObject
 from scheduler.models import Cluster, Pod, UnitedDeployment
-from scheduler.services.commit import execute
-from scheduler.services.imports import rollout_create
-from scheduler.services.steps import take_step
+from scheduler.services.loading.imports import rollout_create
+from scheduler.services.running.steps import take_step
+from scheduler.services.writing.commit import execute
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status
 from tests.dashboard.board.status.status_line import read_note, read_text
 from tests.dashboard.uniteddeployments.united_page import ADDRESS, made, rows, told

@@ -8,7 +8,7 @@ from django.utils import timezone
 from scheduler import services
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob, WhatIfTask
-from scheduler.services import what_if, what_if_tasks
+from scheduler.services.analyses import what_if, what_if_tasks
 from tests.what_if.manifests import deployment, running, zoned_nodes
 
 DRAIN = {"kind": "drain", "nodes": ["a1"], "seeds": 1}

@@ -4,7 +4,7 @@ import html
 import re
 
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if_tasks
+from scheduler.services.analyses import what_if_tasks
 
 PAGE = "/c/shop/what-if/"
 

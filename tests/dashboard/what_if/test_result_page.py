@@ -14,8 +14,8 @@ from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.what_if_page import FixRow
 from scheduler.selectors.problems import get_audit
-from scheduler.services.imports import DEMOS
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.loading.imports import DEMOS
 from scheduler.what_if.result import SuggestedFix, Tally
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer, read_heading

@@ -13,12 +13,13 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.problems import get_audit
-from scheduler.services import forecasts, what_if
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.imports import DEMOS
-from scheduler.services.purposes import describe_assumptions
-from scheduler.services.undo import undo_to
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.edits.purposes import describe_assumptions
+from scheduler.services.edits.undo import undo_to
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.trials import forecasts
 from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, list_steps
 from tests.sampling import IS_FULL
 from tests.what_if.manifests import deployment

@@ -15,13 +15,13 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.problems import get_audit
-from scheduler.services import what_if
-from scheduler.services.edit_wording import describe_edit
-from scheduler.services.imports import DEMOS
-from scheduler.services.objects import manifest_of
-from scheduler.services.purposes import describe_assumptions
-from scheduler.services.undo import undo
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.edits.edit_wording import describe_edit
+from scheduler.services.edits.purposes import describe_assumptions
+from scheduler.services.edits.undo import undo
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.resources.objects import manifest_of
 from scheduler.what_if.question import Question
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.dashboard.board.frames.fetching import fetch_status

@@ -10,9 +10,10 @@ from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Refused
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob, WhatIfTask
-from scheduler.services import retention, what_if, what_if_storage, what_if_tasks
-from scheduler.services.branch import cluster_branch
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.analyses import what_if, what_if_storage, what_if_tasks
+from scheduler.services.loading import retention
+from scheduler.services.loading.branch import cluster_branch
 from scheduler.services.tasks import run_what_if_task
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.dashboard.what_if.jobs import DRAIN, RELEASE, build_web, cluster, dump_jobs, finish, mirror, start

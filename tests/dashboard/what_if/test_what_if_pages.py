@@ -13,8 +13,8 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if, what_if_tasks
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.analyses import what_if, what_if_tasks
 from scheduler.what_if.analysis import Analysis
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer

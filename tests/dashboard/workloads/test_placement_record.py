@@ -8,7 +8,7 @@ from django.core.management import call_command
 from scheduler import services
 from scheduler.models import Node
 from scheduler.selectors.placement_record import load_placement_records
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.resources.workloads import workloads_scale
 from tests.dashboard.board.edits.editing import WEB, import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, import_production
 from tests.what_if import manifests as build

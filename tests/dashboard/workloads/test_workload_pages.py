@@ -8,7 +8,7 @@ from dashboard.common.links import get_object_url
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
-from scheduler.services.objects import manifest_of
+from scheduler.services.resources.objects import manifest_of
 from tests.dashboard.board.frames.fetching import fetch_status_text
 from tests.dashboard.roles import create_user, log_in
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes

@@ -4,7 +4,7 @@ from django.contrib.contenttypes.models import ContentType
 
 from notes.models import Lock, Note
 from scheduler.models import Node
-from scheduler.services.projection import PROJECTED
+from scheduler.services.writing.projection import PROJECTED
 
 
 def refer_to_everything():

@@ -15,9 +15,9 @@ from scheduler.engine.commands import CreateObject
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster, KubeObject, Node, Pod, QueueEntry, UnitedDeployment
 from scheduler.runner.loop import Runner
-from scheduler.services.edit_removal import remove_edit
-from scheduler.services.projection import differences, rebuild
-from scheduler.services.reruns import edit_at, visit_past
+from scheduler.services.edits.edit_removal import remove_edit
+from scheduler.services.edits.reruns import edit_at, visit_past
+from scheduler.services.writing.projection import differences, rebuild
 from tests.scheduler.admin.admin_page import page
 from tests.scheduler.builders import a_node, a_pod, a_storage_class, manifests
 from tests.scheduler.mirror.feed import Feed

@@ -19,9 +19,10 @@ from scheduler.models import (
     QueueEntry,
     UnitedDeployment,
 )
-from scheduler.services import commit, cycle_step, objects_apply
-from scheduler.services.access import may_write
-from scheduler.services.projection import differences
+from scheduler.services import cycle_step, objects_apply
+from scheduler.services.accounts.access import may_write
+from scheduler.services.writing import commit
+from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin.admin_page import add, errors, page, run_action, save
 from tests.scheduler.builders import a_cluster, a_node, a_pod

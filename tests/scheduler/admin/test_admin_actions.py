@@ -9,7 +9,7 @@ from django.contrib.auth.models import Permission, User
 from scheduler.admin import node_actions
 from scheduler.models import Event, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.services import clock_advance, cycle_step, objects_apply
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin.admin_page import fields_of, page, run_action
 from tests.scheduler.builders import a_cluster, a_pod

@@ -14,7 +14,7 @@ from scheduler.manifests.paths import found, put
 from scheduler.models import Cluster, KubeObject, Node, Pod, Profile, UnitedDeployment
 from scheduler.models.edit import Edit
 from scheduler.services import cluster_create
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.sampling import sample_cases
 from tests.scheduler.admin.admin_page import add, errors, fields_of, log_in_with, opened, page, rows, save

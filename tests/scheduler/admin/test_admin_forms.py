@@ -5,7 +5,8 @@ import re
 import pytest
 
 from scheduler.models import Event, KubeObject, Node, Pod
-from scheduler.services import objects, objects_apply
+from scheduler.services import objects_apply
+from scheduler.services.resources import objects
 from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster, a_pod
 

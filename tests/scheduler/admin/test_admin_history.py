@@ -7,9 +7,9 @@ from django.urls import reverse
 from scheduler.engine.errors import Refused
 from scheduler.models import Event, Node, Pod, Profile
 from scheduler.services import cluster_reset, cycle_step, object_delete, objects_apply
-from scheduler.services.history import edit_undo, versions
-from scheduler.services.objects import manifest_of
-from scheduler.services.projection import differences
+from scheduler.services.edits.history import edit_undo, versions
+from scheduler.services.resources.objects import manifest_of
+from scheduler.services.writing.projection import differences
 from tests.scheduler.admin.admin_page import page, save
 from tests.scheduler.builders import a_cluster, a_deployment, a_node
 

@@ -9,7 +9,7 @@ from django.utils.http import urlencode
 
 from scheduler.admin.origin import avoid_deleted_page, place
 from scheduler.models import Cluster, Node, Pod, UnitedDeployment
-from scheduler.services.addresses import sanitize_redirect
+from scheduler.services.accounts.addresses import sanitize_redirect
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin.admin_page import add, edited, opened, page
 from tests.scheduler.builders import a_cluster

@@ -14,8 +14,8 @@ from scheduler.manifests.sensitive import mask_values
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.models.edit import Edit
-from scheduler.services.imports import cluster_import
-from scheduler.services.projection.tables import table_of
+from scheduler.services.loading.imports import cluster_import
+from scheduler.services.writing.projection.tables import table_of
 from tests.sampling import IS_FULL, sample_cases
 from tests.scheduler.admin.admin_page import add, errors, fields_of, log_in_with, opened, page, save
 from tests.scheduler.builders import a_node, a_pod

@@ -8,7 +8,7 @@ from django.contrib.messages import get_messages
 
 from scheduler.admin.selector_text import format_node_term, format_pod_selector, parse_node_term, parse_pod_selector
 from scheduler.models import Cluster, KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services.roles import create_roles
+from scheduler.services.accounts.roles import create_roles
 from tests.engine.workload_world import a_workload
 from tests.scheduler.admin.admin_page import PLACEMENT, PREFERRED, REQUIRED, ZONE, errors, fields_of, opened, page
 from tests.scheduler.builders import a_cluster, a_node, a_pod

@@ -14,7 +14,7 @@ from scheduler import services
 from scheduler.execution import load_report, presence, redis, transport
 from scheduler.execution.tasks import map_range
 from scheduler.execution.wakeup import WakeupListener
-from scheduler.services import group_sending, notifications
+from scheduler.services.writing import group_sending, notifications
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster
 from tests.services import run_redis, using_redis, wait_until

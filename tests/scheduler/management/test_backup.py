@@ -21,10 +21,10 @@ from scheduler.management.running import wait_until_paused
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Event
 from scheduler.selectors.edits import load_edits
-from scheduler.services.projection import differences
-from scheduler.services.reruns import edit_at
-from scheduler.services.restrictions import get_visible_clusters, restrict_cluster
-from scheduler.services.tokens import authenticate_token
+from scheduler.services.accounts.restrictions import get_visible_clusters, restrict_cluster
+from scheduler.services.accounts.tokens import authenticate_token
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.writing.projection import differences
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.builders import a_cluster
 

@@ -12,7 +12,8 @@ from scheduler import store
 from scheduler.management import bootstrap
 from scheduler.manifests.demo import DEMO_NAME
 from scheduler.models import Cluster
-from scheduler.services import cluster_create, imports
+from scheduler.services import cluster_create
+from scheduler.services.loading import imports
 from tests.scheduler.builders import a_node
 
 pytestmark = pytest.mark.django_db(transaction=True)

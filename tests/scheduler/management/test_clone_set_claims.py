@@ -6,7 +6,7 @@ import pytest
 
 from scheduler.manifests.anonymize import anonymise_input
 from scheduler.models import Cluster, Event
-from scheduler.services.steps import take_step
+from scheduler.services.running.steps import take_step
 from tests.diagnosis.objects import assigned, merge, node
 from tests.engine.workload_world import a_template, a_workload
 from tests.scheduler.commands import run, written

@@ -17,7 +17,7 @@ from scheduler.engine.state.evictions import plan_drain
 from scheduler.management.offline import read
 from scheduler.manifests.order import newest_us
 from scheduler.models import Cluster, KubeObject, Pod
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.engine.policy_cases import CASES, check_policy, quota
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_claim, a_cluster, a_node, a_pod, a_storage_class, a_volume

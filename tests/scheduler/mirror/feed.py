@@ -13,8 +13,8 @@ from scheduler.mirror.inbox import Change, Listing
 from scheduler.mirror.objects import EventIndex, clean_manifest
 from scheduler.mirror.writer import Writer
 from scheduler.models import Cluster, Event
-from scheduler.services import mirrors
-from scheduler.services.projection import differences
+from scheduler.services.resources import mirrors
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import START_US, a_node, a_pod
 
 RESOURCES = {one.kind.name: one for one in list_resources()}

@@ -13,11 +13,12 @@ from scheduler.mirror.inbox import Inbox, Received
 from scheduler.models import Checkpoint, Event, Node, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import count_pending_pods, get_agreement, list_bindings, list_gaps
-from scheduler.services import mirrors
-from scheduler.services.commit import ReadOnly
-from scheduler.services.log_faults import find_first_contradiction
-from scheduler.services.past import objects_at
-from scheduler.services.retention import prune_history
+from scheduler.services.edits.log_faults import find_first_contradiction
+from scheduler.services.loading.retention import prune_history
+from scheduler.services.resources import mirrors
+from scheduler.services.writing import projection
+from scheduler.services.writing.commit import ReadOnly
+from scheduler.services.writing.past import objects_at
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import NO_CPU, RESOURCES, Feed, bound, change_randomly, failing
 from tests.sensitive import CANARY, build_pod
@@ -249,18 +250,18 @@ def test_pruning_keeps_every_later_state_and_touches_no_other_cluster(feed, seed
     for pk in (branch.pk, services.cluster_branch(feed.pk).pk):
         services.objects_apply(pk, [a_pod("new")])
         services.undo(pk)
-        assert services.projection.differences(pk) == []
+        assert projection.differences(pk) == []
         assert find_first_contradiction(pk) is None
 
 
 @pytest.mark.slow
 def test_a_long_history_is_neither_copied_nor_read_whole(feed, monkeypatch):
     change_randomly(feed, random.Random(1), {}, 15)
-    monkeypatch.setattr("scheduler.services.retention.BRANCH_EVENTS", 20)
-    monkeypatch.setattr(import_module("scheduler.services.projection.rebuild"), "EVENTS_PER_OBJECT", 0)
+    monkeypatch.setattr("scheduler.services.loading.retention.BRANCH_EVENTS", 20)
+    monkeypatch.setattr(import_module("scheduler.services.writing.projection.rebuild"), "EVENTS_PER_OBJECT", 0)
     cluster, branch = feed.cluster, services.cluster_branch(feed.pk)
     assert Event.objects.filter(cluster=branch).count() < 60 < cluster.seq
-    assert services.projection.differences(branch.pk) == []
+    assert projection.differences(branch.pk) == []
     assert describe(store.state_at(branch.pk)) == describe(store.state_at(feed.pk))
     for objects in (cluster_objects(branch), objects_at(feed.pk, cluster.seq)):
         assert sorted(map(str, objects)) == sorted(map(str, cluster_objects(cluster)))

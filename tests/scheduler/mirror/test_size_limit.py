@@ -10,7 +10,7 @@ from django.db import DatabaseError
 from scheduler import store
 from scheduler.mirror import session
 from scheduler.models.mirror import Mirror
-from scheduler.services.mirrors import create_mirror
+from scheduler.services.resources.mirrors import create_mirror
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.scheduler.builders import a_pod
 from tests.scheduler.mirror.running import wait_until, watching

@@ -17,8 +17,8 @@ from scheduler.mirror import writer
 from scheduler.mirror.watcher import Watcher
 from scheduler.models import Cluster, Event, Pod
 from scheduler.models.mirror import Mirror
-from scheduler.services.autoscaling import change_autoscaling
-from scheduler.services.mirrors import create_mirror, set_retention
+from scheduler.services.resources.autoscaling import change_autoscaling
+from scheduler.services.resources.mirrors import create_mirror, set_retention
 from tests.autoscaler_inputs import a_group_status
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.manifests.custom_kinds import SECRET, refer, serve

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler import services
 from scheduler.engine.objects import merge_patch
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_deployment, a_pod
 
 pytestmark = pytest.mark.django_db

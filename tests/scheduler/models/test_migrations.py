@@ -7,7 +7,7 @@ from django.db import connection
 from django.db.migrations.executor import MigrationExecutor
 
 from scheduler.models import Cluster
-from scheduler.services.access import may_view_sensitive
+from scheduler.services.accounts.access import may_view_sensitive
 
 
 def upgrade():

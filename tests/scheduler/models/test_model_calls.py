@@ -12,7 +12,7 @@ from django.test.utils import CaptureQueriesContext
 from scheduler import services, store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, KubeObject, Node, Pod, QueueEntry
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_deployment, a_node, a_pod
 from tests.scheduler.playing import read_head
 

@@ -6,7 +6,7 @@ from django.db import IntegrityError, transaction
 from scheduler.engine.errors import Invalid
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services import cycle_step, objects_apply
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

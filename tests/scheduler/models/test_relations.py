@@ -16,7 +16,7 @@ from django.template import Context, Template
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Event, KubeObject, Node, Pod, QueueEntry
 from scheduler.services import cluster_branch, take_step, undo
-from scheduler.services.projection.rebuild import differences, rebuild
+from scheduler.services.writing.projection.rebuild import differences, rebuild
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster, a_pod, a_storage_class
 from tests.scheduler.models.related_objects import create_related_cluster, list_names, refer_to, set_owner

@@ -14,9 +14,9 @@ from scheduler.execution import live_clock
 from scheduler.models import Cluster
 from scheduler.runner import deadlines, pace, run
 from scheduler.runner.loop import Runner
-from scheduler.services import notifications
-from scheduler.services.imports import DEMOS
-from scheduler.services.runs import run_live, set_run_pace
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.running.runs import run_live, set_run_pace
+from scheduler.services.writing import notifications
 from tests.engine.workload_world import a_template, a_workload
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

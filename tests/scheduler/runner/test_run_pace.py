@@ -14,9 +14,9 @@ from scheduler.execution import live_clock
 from scheduler.runner import run
 from scheduler.runner.pace import Pace
 from scheduler.runner.slices import StopConditions, run_slice
-from scheduler.services.imports import DEMOS
-from scheduler.services.remaining_steps import load_snapshot_facts
-from scheduler.services.runs import run_to_end, set_run_pace
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.running.runs import run_to_end, set_run_pace
+from scheduler.services.writing.remaining_steps import load_snapshot_facts
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]

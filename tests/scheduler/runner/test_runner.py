@@ -24,7 +24,7 @@ from scheduler.services import (
     run_pause,
     run_start,
 )
-from scheduler.services.imports import rollout_create
+from scheduler.services.loading.imports import rollout_create
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.runner.running import Started, at_speed, runner, seqs, turns

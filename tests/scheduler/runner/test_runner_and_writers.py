@@ -15,17 +15,10 @@ from scheduler.execution import precedence
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event, Pod
 from scheduler.runner import run, slices
-from scheduler.services import (
-    commit,
-    cycle_step,
-    cycles,
-    execute,
-    object_create,
-    run_pause,
-    run_start,
-    scenario_load,
-)
-from scheduler.services.steps import take_step
+from scheduler.services import cycle_step, execute, object_create, run_pause, run_start, scenario_load
+from scheduler.services.running import cycles
+from scheduler.services.running.steps import take_step
+from scheduler.services.writing import commit
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.runner.running import Started, at_speed, runner, seqs
 from tests.services import wait_until

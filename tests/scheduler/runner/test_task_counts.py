@@ -14,7 +14,7 @@ from scheduler.execution.redis import client
 from scheduler.runner.scoring import SliceScoring
 from scheduler.selectors.cycles import cycle_record
 from scheduler.services import run_start, take_step
-from scheduler.services.runs import run_live
+from scheduler.services.running.runs import run_live
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.runner.running import runner, turns
 from tests.services import PATIENCE_SECONDS, wait_until

@@ -8,7 +8,7 @@ from scheduler import services, store
 from scheduler.models import Cluster
 from scheduler.selectors import lives as selector
 from scheduler.selectors.lives import reading_lives
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.playing import finish_run

@@ -11,8 +11,8 @@ from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.list_writer import write_json, write_yaml
 from scheduler.manifests.sources import Source
 from scheduler.models import Event, KubeObject, Pod
-from scheduler.services.imports import cluster_import
-from scheduler.services.projection import differences
+from scheduler.services.loading.imports import cluster_import
+from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_workload
 from tests.scheduler.admin.admin_page import errors, page, save
 from tests.scheduler.builders import a_cluster

@@ -20,7 +20,7 @@ from scheduler.services import (
     undo,
     undoable,
 )
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

@@ -10,8 +10,8 @@ from scheduler import services
 from scheduler.engine.commands import ChangeProfile
 from scheduler.manifests.demo import lessons
 from scheduler.models import Cluster, Pod
-from scheduler.services.commit import execute
-from scheduler.services.imports import demo_create, rollout_create
+from scheduler.services.loading.imports import demo_create, rollout_create
+from scheduler.services.writing.commit import execute
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db

@@ -12,6 +12,7 @@ from dashboard.learn.play import simulate_lesson
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
 from scheduler.analysis.placement.pods import describe_newer_nodes
+from scheduler.compat.latest_edits import describe_change
 from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.objects import decode, key_of, merge_patch
@@ -22,13 +23,12 @@ from scheduler.manifests.scenario import read_scenario
 from scheduler.mirror.recorder import Recorder
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
-from scheduler.services.commit import execute, write
-from scheduler.services.edit_wording import describe_change
-from scheduler.services.fixes import fix_branch
-from scheduler.services.imports import DEMOS
-from scheduler.services.mirrors import create_mirror
-from scheduler.services.tokens import create_api_token
-from scheduler.services.undo import undoables
+from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.edits.undo import undoables
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.resources.mirrors import create_mirror
+from scheduler.services.trials.fixes import fix_branch
+from scheduler.services.writing.commit import execute, write
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question

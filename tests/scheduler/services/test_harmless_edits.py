@@ -14,8 +14,8 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.admit import Admission
 from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.loading.imports import DEMOS, cluster_import
 from tests.sampling import sample_cases
 from tests.scheduler.builders import STEPPED_DEMOS
 

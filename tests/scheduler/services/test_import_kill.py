@@ -9,7 +9,7 @@ import pytest
 from django.contrib.auth.models import User
 
 from scheduler.models import Cluster, Event, Pod
-from scheduler.services import import_jobs, job_files
+from scheduler.services.loading import import_jobs, job_files
 from tests.sampling import IS_FULL
 from tests.scheduler.other_process import database_url
 from tests.services import wait_until

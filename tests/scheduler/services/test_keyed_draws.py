@@ -16,8 +16,8 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.values.draw import draw_name, hash_key
 from scheduler.models import Cluster
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.profiles import profile_change
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.resources.profiles import profile_change
 from tests import twins
 from tests.engine.storage_builders import a_claim, a_class
 from tests.scheduler.commands import run, written

@@ -8,8 +8,8 @@ from django.core.management import call_command
 from scheduler import store
 from scheduler.engine.clock import SECOND_US
 from scheduler.models import Cluster, Node
-from scheduler.services.objects import object_create
-from scheduler.services.steps import take_step
+from scheduler.services.resources.objects import object_create
+from scheduler.services.running.steps import take_step
 from tests.engine.workload_world import a_workload
 
 

@@ -10,10 +10,10 @@ from django.db import connection, transaction
 from scheduler import services, store
 from scheduler.models import Checkpoint, Cluster, CounterOffset, Event, Node, Pod
 from scheduler.models.what_if import WhatIfJob, WhatIfTask
-from scheduler.services.mirrors import begin_history
-from scheduler.services.projection import rebuild
-from scheduler.services.redo import redo
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.redo import redo
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.resources.mirrors import begin_history
+from scheduler.services.writing.projection import rebuild
 from tests.scheduler.builders import a_cluster
 
 pytestmark = [

@@ -11,9 +11,9 @@ from django.utils.html import strip_tags
 from scheduler import services, store
 from scheduler.engine.commands import DeleteObject, Schedule
 from scheduler.models import Cluster, Event
-from scheduler.services.commit import write
-from scheduler.services.imports import DEMOS
-from scheduler.services.log_faults import find_first_contradiction
+from scheduler.services.edits.log_faults import find_first_contradiction
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.writing.commit import write
 from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.scheduler.builders import a_node, a_pod
 

@@ -24,10 +24,11 @@ from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster, Event, KubeObject, Node, Pod, Profile, QueueEntry, UnitedDeployment
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.inventory import get_workloads
-from scheduler.services import commit, nodes_cordon, take_step, undo
-from scheduler.services.log_faults import find_first_contradiction
-from scheduler.services.projection import differences
-from scheduler.services.projection.rebuild import snapshot
+from scheduler.services import nodes_cordon, take_step, undo
+from scheduler.services.edits.log_faults import find_first_contradiction
+from scheduler.services.writing import commit
+from scheduler.services.writing.projection import differences
+from scheduler.services.writing.projection.rebuild import snapshot
 from scheduler.store import replay
 from scheduler.store.cache import LRUCache
 from tests.sampling import IS_FULL

@@ -5,7 +5,7 @@ import pytest
 from scheduler.engine.errors import Refused
 from scheduler.models import Event, KubeObject, Pod
 from scheduler.services import object_delete, objects_apply, objects_delete, undo, undoable
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_claim, a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db

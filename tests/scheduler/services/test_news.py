@@ -14,7 +14,7 @@ from channels.layers import get_channel_layer
 from config import settings as settings_module
 from config.env import build_channel_prefix
 from scheduler.execution.redis import client, try_command
-from scheduler.services import group_sending, notifications
+from scheduler.services.writing import group_sending, notifications
 from tests.services import PATIENCE_SECONDS, ROOT, run_redis, using_redis, wait_until
 
 pytestmark = pytest.mark.services
@@ -94,7 +94,7 @@ def test_a_hanging_redis_is_given_up_and_used_again_later(redis_url, monkeypatch
 FORKING = """
 import os, django
 django.setup()
-from scheduler.services.notifications import send
+from scheduler.services.writing.notifications import send
 assert send(7, {"type": "news"})
 if os.fork():
     assert os.wait()[1] == 0

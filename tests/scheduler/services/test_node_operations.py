@@ -8,7 +8,7 @@ from scheduler import services
 from scheduler.engine.errors import Refused
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster, Node, Pod
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db(transaction=True)

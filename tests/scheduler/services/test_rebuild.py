@@ -12,8 +12,8 @@ from scheduler.engine.events import EventPayload
 from scheduler.management import bootstrap
 from scheduler.models import Cluster, Event, Node, Pod, QueueEntry
 from scheduler.services import cluster_reset, cycle_step, object_delete, take_step
-from scheduler.services.projection import differences, rebuild
-from scheduler.services.projection.rebuild import snapshot
+from scheduler.services.writing.projection import differences, rebuild
+from scheduler.services.writing.projection.rebuild import snapshot
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.random_life import Life
 

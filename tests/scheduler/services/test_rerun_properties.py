@@ -9,9 +9,9 @@ from scheduler import services, store
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.models.edit import Edit
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.projection import differences
-from scheduler.services.reruns import edit_at, list_skipped_edits, plan_later_edits
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.edits.reruns import edit_at, list_skipped_edits, plan_later_edits
+from scheduler.services.writing.projection import differences
 from tests.sampling import IS_FULL
 from tests.scheduler.playing import (
     FULL,

@@ -22,12 +22,12 @@ from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import summarize_step
-from scheduler.services.forecasts import play_edits
-from scheduler.services.objects import manifest_of, save_objects
-from scheduler.services.pods import pods_activate
-from scheduler.services.profiles import set_early_pop
-from scheduler.services.projection import differences
-from scheduler.services.reruns import NotNow, edit_at, list_skipped_edits, visit_past
+from scheduler.services.edits.reruns import NotNow, edit_at, list_skipped_edits, visit_past
+from scheduler.services.resources.objects import manifest_of, save_objects
+from scheduler.services.resources.pods import pods_activate
+from scheduler.services.resources.profiles import set_early_pop
+from scheduler.services.trials.forecasts import play_edits
+from scheduler.services.writing.projection import differences
 from scheduler.store.visibility import limit_values
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.other_process import run_python

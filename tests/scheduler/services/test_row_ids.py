@@ -6,7 +6,7 @@ from scheduler import services
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.models.retired_id import RetiredId
-from scheduler.services.projection import PROJECTED, differences, rebuild
+from scheduler.services.writing.projection import PROJECTED, differences, rebuild
 from tests.scheduler.admin.admin_page import edited, opened, page
 from tests.scheduler.builders import a_node, a_pod, a_storage_class, manifests
 

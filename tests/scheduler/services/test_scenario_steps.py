@@ -19,10 +19,10 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.manifests.scenario import ScenarioError, Step, read_scenario
 from scheduler.manifests.sensitive import mask_values
 from scheduler.selectors.step_wording import describe_events
-from scheduler.services.commit import execute
-from scheduler.services.objects import manifest_of, objects_change
-from scheduler.services.projection import differences
-from scheduler.services.undo import undoable
+from scheduler.services.edits.undo import undoable
+from scheduler.services.resources.objects import manifest_of, objects_change
+from scheduler.services.writing.commit import execute
+from scheduler.services.writing.projection import differences
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.builders import START_US, a_cluster, a_pod
 from tests.what_if import manifests as build

@@ -8,7 +8,7 @@ from scheduler import store
 from scheduler.manifests.scenario import ScenarioError, read_scenario
 from scheduler.models import Event, Node, Pod
 from scheduler.services import clock_advance, scenario_cancel, scenario_load
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_cluster
 
 RUSH = """\

@@ -12,8 +12,9 @@ from scheduler import store
 from scheduler.engine.commands import DeleteObject, Schedule
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Checkpoint, Cluster, Event, Node, Pod
-from scheduler.services import Busy, commit, execute, log, notifications, objects_apply, write
-from scheduler.services.projection import differences
+from scheduler.services import Busy, execute, objects_apply, write
+from scheduler.services.writing import commit, log, notifications
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.transactions import in_threads
 

@@ -8,8 +8,10 @@ import pytest
 from scheduler import execution, store
 from scheduler.engine.commands import PopPod
 from scheduler.models import Event, Pod
-from scheduler.services import commit, cycle_step, cycle_step_phase, cycles, execute, object_delete
-from scheduler.services.projection import differences
+from scheduler.services import cycle_step, cycle_step_phase, execute, object_delete
+from scheduler.services.running import cycles
+from scheduler.services.writing import commit
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.other_process import run_python
 from tests.scheduler.transactions import in_threads

@@ -8,7 +8,8 @@ from django.core.management import call_command
 
 from scheduler import store
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
-from scheduler.services import forecasts, remaining_steps, snapshot_analyses
+from scheduler.services.trials import forecasts
+from scheduler.services.writing import remaining_steps, snapshot_analyses
 from scheduler.store.visibility import limit_values
 from tests.dashboard.board.edits.editing import LARGE, import_objects
 from tests.dashboard.board.edits.forecasting import get_last_edit, import_production

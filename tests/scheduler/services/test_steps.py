@@ -12,8 +12,8 @@ from scheduler.engine.state.owners import MANAGED
 from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.selectors.history import History, HistoryCursor, Position
 from scheduler.selectors.steps import summarize_step
-from scheduler.services.imports import DEMOS
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.resources.workloads import workloads_scale
 from tests.sampling import sample_cases
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.random_life import Life

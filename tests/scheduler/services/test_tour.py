@@ -10,7 +10,7 @@ from scheduler.engine.events import PodMoved
 from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, wait_for_any_timer
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 
 
 @pytest.fixture

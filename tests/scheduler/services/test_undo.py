@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.models import Pod
 from scheduler.services import cluster_reset, cycle_step
-from scheduler.services.projection import differences, undo
+from scheduler.services.writing.projection import differences, undo
 from scheduler.store import EventRange
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.random_life import Life

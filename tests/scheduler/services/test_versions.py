@@ -18,7 +18,7 @@ from scheduler.engine.settings import CLASSIC, Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.values.requests import pod_requests
-from scheduler.services.profiles import change_version
+from scheduler.services.resources.profiles import change_version
 from tests.engine.device_builders import USES_TEMPLATE, a_claim_template, a_device_class, a_slice
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.models import Event, KubeObject, Pod
 from scheduler.services import cycle_step, objects_apply
-from scheduler.services.projection import differences
+from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_claim, a_cluster, a_pod, a_storage_class, a_volume
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -19,9 +19,9 @@ from scheduler.fixes.search import Search
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.runner import loop
 from scheduler.services import run_start
-from scheduler.services.fixes import branch_with_remedy, find_pod_remedy
-from scheduler.services.sql import insert_values
-from scheduler.services.write_failures import STOP_REASON, has_recent_failure, record_success
+from scheduler.services.trials.fixes import branch_with_remedy, find_pod_remedy
+from scheduler.services.writing.sql import insert_values
+from scheduler.services.writing.write_failures import STOP_REASON, has_recent_failure, record_success
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.admin.admin_page import edited, opened, page, run_action
 from tests.scheduler.builders import a_cluster, a_pod
@@ -122,7 +122,7 @@ def test_a_drain_and_a_pause_need_one_commit(cluster, monkeypatch):
     with fill_disk(after=1):
         services.nodes_drain(cluster.pk, ["node-0"])
     assert cluster.edits.get().is_drain
-    monkeypatch.setattr("scheduler.services.runs.PAUSE_CHECKPOINT", 0)
+    monkeypatch.setattr("scheduler.services.running.runs.PAUSE_CHECKPOINT", 0)
     with fill_disk(after=1):
         services.run_pause(cluster.pk)
     assert has_recent_failure()  # of the checkpoint

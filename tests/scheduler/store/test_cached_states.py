@@ -9,7 +9,7 @@ from django.db import transaction
 from scheduler import services, store
 from scheduler.engine.commands import Schedule
 from scheduler.engine.simulation.codec.state import build_checkpoint
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.reruns import edit_at
 from scheduler.store import bases, replay
 from scheduler.store.cache import LRUCache
 from tests.sampling import IS_FULL

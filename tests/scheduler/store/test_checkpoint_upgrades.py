@@ -12,7 +12,7 @@ from scheduler import services, store
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint, Event
-from scheduler.services.retention import prune_history
+from scheduler.services.loading.retention import prune_history
 from scheduler.store.replay import upgrade_checkpoints
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.mirror.feed import Feed

@@ -11,7 +11,7 @@ from scheduler import services
 from scheduler.compat.permissions import has_permission, load_granted_permissions
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services.access import IMPORT, REPLACE, WRITE, may_create, may_delete, may_write
+from scheduler.services.accounts.access import IMPORT, REPLACE, WRITE, may_create, may_delete, may_write
 from scheduler.store.accounts import load_active_users
 from scheduler.store.clusters import find_cluster, load_edit_rows
 from scheduler.store.sessions import load_unexpired_sessions

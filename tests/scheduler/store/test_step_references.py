@@ -14,9 +14,9 @@ from scheduler import services, store
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster, Event
 from scheduler.reports.event_log import write_event_log
-from scheduler.services import log
-from scheduler.services.log_faults import check_readable, find_first_contradiction
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.log_faults import check_readable, find_first_contradiction
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.writing import log
 from scheduler.store.step_references import StepReferences
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.playing import finish_run, patch, read_head

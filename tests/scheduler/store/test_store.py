@@ -11,7 +11,8 @@ from scheduler import services, store
 from scheduler.engine.commands import AdvanceClock, Schedule
 from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
-from scheduler.services import cluster_delete, cluster_reset, execute, run_pause, runs
+from scheduler.services import cluster_delete, cluster_reset, execute, run_pause
+from scheduler.services.running import runs
 from scheduler.store import log, replay
 from scheduler.store.pool import Pool
 from scheduler.store.reader_slots import ReaderSlots

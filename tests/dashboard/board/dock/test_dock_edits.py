@@ -9,9 +9,9 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.models import Cluster, Event, Pod
 from scheduler.selectors.edits import load_edits
-from scheduler.services import what_if
-from scheduler.services.imports import DEMOS
-from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.services.analyses import what_if
+from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.dock.builders import (
     WEB,
     an_hpa,

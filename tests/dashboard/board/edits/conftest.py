@@ -3,7 +3,7 @@
 import pytest
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 
 
 @pytest.fixture

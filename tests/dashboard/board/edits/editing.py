@@ -12,7 +12,7 @@ from scheduler.engine.objects import merge_patch
 from scheduler.manifests.sources import Source
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.problems import get_audit
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.scheduler.builders import a_node, a_pod
 
 WEB, PAGE = ("Deployment", "default", "web"), "/c/test/workloads/Deployment/default/web/"

@@ -9,10 +9,11 @@ from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
-from scheduler.services import cluster_branch, forecasts
-from scheduler.services.edit_marks import mark_snapshot
-from scheduler.services.imports import cluster_import
-from scheduler.services.runs import run_to_end
+from scheduler.services import cluster_branch
+from scheduler.services.loading.imports import cluster_import
+from scheduler.services.running.runs import run_to_end
+from scheduler.services.trials import forecasts
+from scheduler.services.writing.edit_marks import mark_snapshot
 from tests.scheduler.playing import list_decisions, patch
 
 

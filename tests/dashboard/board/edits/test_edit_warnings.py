@@ -7,7 +7,7 @@ from django.core.management import call_command
 
 from scheduler import services
 from scheduler.engine.objects import merge_patch
-from scheduler.services.tokens import create_api_token
+from scheduler.services.accounts.tokens import create_api_token
 from tests.dashboard.board.edits.forecasting import run_edit
 from tests.scheduler.builders import a_node
 from tests.what_if.manifests import deployment

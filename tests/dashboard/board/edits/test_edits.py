@@ -16,8 +16,8 @@ from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Pod
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
-from scheduler.services.imports import autoscaled_create
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.loading.imports import autoscaled_create
+from scheduler.services.resources.workloads import workloads_scale
 from tests.dashboard.board.edits.editing import (
     DEPLOYMENT,
     PAGE,

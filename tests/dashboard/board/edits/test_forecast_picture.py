@@ -4,8 +4,8 @@ import pytest
 
 from scheduler import services
 from scheduler.engine.objects import merge_patch
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.resources.workloads import workloads_scale
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_late_frame

@@ -7,10 +7,10 @@ from functools import partial
 import pytest
 
 from scheduler import services, store
-from scheduler.services import forecasts
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.trials import forecasts
 from scheduler.what_if.forecast.report import complete_result
 from tests.dashboard.board.edits.forecasting import annotate, finish_run, get_last_edit, import_production, list_steps
 from tests.sampling import IS_FULL

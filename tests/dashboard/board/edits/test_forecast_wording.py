@@ -6,10 +6,10 @@ import pytest
 from scheduler import services
 from scheduler.compat.forecast_reasons import make_clause
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if_tasks
-from scheduler.services.forecasts import get_pair
-from scheduler.services.imports import DEMOS
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.analyses import what_if_tasks
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.resources.workloads import workloads_scale
+from scheduler.services.trials.forecasts import get_pair
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate

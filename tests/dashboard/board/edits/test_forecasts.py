@@ -14,11 +14,11 @@ from scheduler.manifests.sources import Source
 from scheduler.models import Node, Pod
 from scheduler.reports.result_picture import build_result_picture
 from scheduler.selectors.edit_warnings import load_edit_warnings
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.forecasts import get_pair
-from scheduler.services.imports import DEMOS, cluster_import
-from scheduler.services.reruns import edit_at
-from scheduler.services.workloads import workloads_scale
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.imports import DEMOS, cluster_import
+from scheduler.services.resources.workloads import workloads_scale
+from scheduler.services.trials.forecasts import get_pair
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
 from scheduler.what_if.forecast.report import complete_result
@@ -206,7 +206,7 @@ def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(clus
 
 @pytest.mark.slow
 def test_a_page_never_waits_for_the_forecast_and_says_that_the_edit_has_not_run(cluster, browser, monkeypatch):
-    monkeypatch.setattr("scheduler.services.forecasts.play_edits", None)
+    monkeypatch.setattr("scheduler.services.trials.forecasts.play_edits", None)
     page = browser.post("/c/test/workloads/Deployment/default/web/scale/", {"replicas": 3}, follow=True)
     assert ("Working out" in page.text, Pod.objects.count()) == (True, 1)
     assert "not run yet" in browser.get("/c/test/problems/").text

@@ -15,8 +15,8 @@ from scheduler.models import Cluster, Event, KubeObject, Node, Pod, Profile, Que
 from scheduler.models.edit import Edit
 from scheduler.models.retired_id import RetiredId
 from scheduler.selectors.history import Position
-from scheduler.services.projection import differences
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.writing.projection import differences
 from tests.scheduler.admin.admin_page import edited, fields_of, log_in_with, opened, page
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.playing import read_head

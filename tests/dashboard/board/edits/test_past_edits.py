@@ -17,10 +17,10 @@ from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors import evictions
-from scheduler.services.profiles import set_early_pop
-from scheduler.services.projection import differences
-from scheduler.services.reruns import list_skipped_edits
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.edits.reruns import list_skipped_edits
+from scheduler.services.resources.profiles import set_early_pop
+from scheduler.services.writing.projection import differences
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.admin.admin_page import edited, fields_of, log_in_with, opened, page
 from tests.scheduler.builders import a_cluster, a_pod

@@ -11,9 +11,10 @@ from scheduler import services, store
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services import forecasts, withholding
-from scheduler.services.reruns import edit_at
-from scheduler.services.retention import prune_history
+from scheduler.services.accounts import withholding
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.loading.retention import prune_history
+from scheduler.services.trials import forecasts
 from tests.dashboard.board.edits.editing import list_actions, list_messages, read_log, restore
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame
 from tests.scheduler.builders import a_cluster, a_node, a_pod

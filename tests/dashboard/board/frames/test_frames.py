@@ -8,8 +8,8 @@ import pytest
 from dashboard.board.frames import presenters
 from scheduler import services
 from scheduler.models.edit import Edit
-from scheduler.services import forecasts
-from scheduler.services.retention import prune_history
+from scheduler.services.loading.retention import prune_history
+from scheduler.services.trials import forecasts
 from tests.dashboard.board.frames.fetching import fetch
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.mirror.feed import Feed

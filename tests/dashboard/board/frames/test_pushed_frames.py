@@ -28,7 +28,7 @@ from dashboard.board.frames.sharing import get_shared_frames
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.access import Ownership
-from scheduler.services.notifications import group_of
+from scheduler.services.writing.notifications import group_of
 from scheduler.store.visibility import are_values_hidden
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster
@@ -41,8 +41,8 @@ ACK = '{"type": "ack"}'
 @pytest.fixture
 def cluster(monkeypatch):
     """No notification arrives, as without Redis, so the sockets find each change by polling."""
-    monkeypatch.setattr(services.notifications, "send", lambda *args: True)
-    monkeypatch.setattr(services.cycles, "send", lambda *args: True)
+    monkeypatch.setattr("scheduler.services.writing.notifications.send", lambda *args: True)
+    monkeypatch.setattr("scheduler.services.running.cycles.send", lambda *args: True)
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.05)
     return a_cluster(nodes=3, pods=2, bound=0, name="demo")
 

@@ -7,8 +7,8 @@ from dashboard.board.frames.schemas import View, build_stamp
 from dashboard.board.poller import Viewer, read_status
 from scheduler import services, store
 from scheduler.models import Cluster
-from scheduler.services import notifications
-from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.writing import notifications
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_cluster
@@ -37,7 +37,7 @@ def deploy(user, cluster, name="web", replicas=3, clock="paused"):
 def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, monkeypatch):
     states = []
     monkeypatch.setattr(notifications, "send", lambda *_: states.append(Cluster.objects.get().wanted))
-    monkeypatch.setattr("scheduler.services.commit.find_pending_write", lambda: None)  # as outside a test
+    monkeypatch.setattr("scheduler.services.writing.commit.find_pending_write", lambda: None)  # as outside a test
     monkeypatch.setattr("scheduler.execution.alive", lambda _: True)
     deploy(ann, cluster, clock="live")
     assert states == ["running", "running"]
@@ -46,7 +46,7 @@ def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, m
 def test_only_a_users_write_is_announced_as_an_edit(ann, cluster, monkeypatch):
     messages = []
     monkeypatch.setattr(notifications, "send", lambda _, message: messages.append(message))
-    monkeypatch.setattr("scheduler.services.commit.find_pending_write", lambda: None)  # as outside a test
+    monkeypatch.setattr("scheduler.services.writing.commit.find_pending_write", lambda: None)  # as outside a test
     deploy(ann, cluster)
     services.take_step(cluster.pk)
     assert [message.get("is_edit") for message in messages] == [True, None]

@@ -12,9 +12,9 @@ from scheduler.analysis.pod_traits import identify_variant
 from scheduler.analysis.workloads import find_top_owner, summarize_workloads
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.fork import fork
-from scheduler.services import forecasts
-from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS
+from scheduler.services.edits.draws import use_keyed_draws
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.trials import forecasts
 from scheduler.what_if.forecast.report import complete_result
 from scheduler.what_if.forecast.table import get_table
 from scheduler.what_if.shared_launches import align_launches

@@ -13,8 +13,8 @@ from scheduler.analysis.lives.facts import Fact, Kind
 from scheduler.analysis.lives.run_list import Entry
 from scheduler.models import Cluster
 from scheduler.selectors.lives import reading_lives
-from scheduler.services.imports import DEMOS
-from scheduler.services.retention import prune_history
+from scheduler.services.loading.imports import DEMOS
+from scheduler.services.loading.retention import prune_history
 from tests.dashboard.board.dock.builders import an_object, settle
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.board.picture.drawing import build_workload

@@ -14,7 +14,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.state.families import get_families
 from scheduler.manifests.sources import Source
 from scheduler.models import Pod
-from scheduler.services.imports import cluster_import
+from scheduler.services.loading.imports import cluster_import
 from tests.dashboard.board.dock.builders import settle
 from tests.dashboard.board.frames.fetching import fetch, fetch_status_text
 from tests.dashboard.board.table.reading import index_lines

@@ -3,7 +3,7 @@
 import pytest
 
 from scheduler import services
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.dock.builders import an_object
 from tests.dashboard.board.frames.fetching import fetch
 from tests.dashboard.board.picture.drawing import build_workload

@@ -9,7 +9,7 @@ from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
-from scheduler.services.production_demo import create_production
+from scheduler.services.loading.production_demo import create_production
 from tests.agreement.change_cases import build_object
 from tests.agreement.change_results import SPARE_NODES, read_shown
 from tests.dashboard.board.dock.builders import create_settled, send_edit
@@ -184,7 +184,7 @@ def test_undo_returns_to_the_result_of_the_earlier_edits_and_simulates_nothing(a
     first = services.objects_apply(cluster.pk, [build_workload("web", 2)])
     services.objects_apply(cluster.pk, [build_workload("web", 3)])
     with monkeypatch.context() as patches:
-        patches.setattr("scheduler.services.remaining_steps.has_steps_left", None)
+        patches.setattr("scheduler.services.writing.remaining_steps.has_steps_left", None)
         services.cluster_reset(cluster.pk, first.last_seq)
     assert read_headline(admin_client) == "Added default/web. 2 pods of default/web would go to 2 nodes."
 

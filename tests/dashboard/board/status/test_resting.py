@@ -6,7 +6,7 @@ import pytest
 
 from scheduler import services
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.loading.imports import DEMOS, cluster_import
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame, fetch_status
 from tests.dashboard.board.status.status_line import read_sentence, read_text

@@ -11,9 +11,9 @@ from dashboard.common.links import get_object_url
 from dashboard.templatetags.status import clauses
 from scheduler import services
 from scheduler.models import Cluster
-from scheduler.services import forecasts
-from scheduler.services.purposes import Purpose, Target
-from scheduler.services.reruns import edit_at
+from scheduler.services.edits.purposes import Purpose, Target
+from scheduler.services.edits.reruns import edit_at
+from scheduler.services.trials import forecasts
 from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last
 from tests.dashboard.board.frames.fetching import fetch_late_frame, fetch_status
 from tests.dashboard.board.status.status_line import read_note, read_sentence, read_text

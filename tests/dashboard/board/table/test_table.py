@@ -7,7 +7,7 @@ from dashboard.board.table import presenters
 from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.agreement.change_results import SPARE_NODES
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch, fetch_late_frame

@@ -9,7 +9,7 @@ from dashboard.cycles.schemas import RowsView
 from scheduler import services
 from scheduler.engine.clock import parse_time
 from scheduler.engine.objects import decode
-from scheduler.services.imports import DEMOS
+from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod

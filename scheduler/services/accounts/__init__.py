@@ -1,0 +1,1 @@
+"""Manages users, roles and tokens, and decides who may see or change a cluster."""

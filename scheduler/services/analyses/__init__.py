@@ -1,0 +1,1 @@
+"""Runs what-if questions as background jobs, and stores their results."""

@@ -1,0 +1,1 @@
+"""Carries out the writes of Kubernetes clients, such as kubectl and a user's own scheduler."""

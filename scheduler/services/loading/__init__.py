@@ -1,0 +1,1 @@
+"""Imports, branches and hands out clusters, saves teaching cases, and prunes a mirror's history."""

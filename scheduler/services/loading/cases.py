@@ -1,0 +1,57 @@
+"""Creates, updates and deletes the teaching cases (example scheduling problems) that users save."""
+
+import re
+from collections.abc import Container
+
+from django.contrib.auth.models import AbstractUser, AnonymousUser, User
+from django.db import IntegrityError, transaction
+
+from scheduler.engine.errors import Refused
+from scheduler.models import Case, Cluster
+from scheduler.services.accounts.access import may_create
+from scheduler.services.accounts.restrictions import inherit_restrictions
+
+MAX_CASES = 500
+SLUG_LENGTH = 56
+
+
+def case_create(
+    title: str, question: str, text: str, user: User, taken: Container[str] = (), source: Cluster | None = None
+) -> Case:
+    """Save a teaching case under an unused slug derived from its title. Raises `Refused`.
+
+    `taken` holds reserved slugs. The case inherits the access restrictions of `source`, the cluster it was made from.
+    """
+    if Case.objects.count() >= MAX_CASES:
+        raise Refused(f"The limit of {MAX_CASES} cases is reached. Delete a case first.")
+    try:
+        with transaction.atomic():
+            slug = _find_unused_slug(title, taken)
+            case = Case.objects.create(slug=slug, title=title, question=question, text=text, user=user)
+            if source is not None:
+                inherit_restrictions(case, source)
+            return case
+    except IntegrityError:
+        raise Refused("Another user just saved a case with this title. Save it again.") from None
+
+
+def case_replace(case: Case, title: str, question: str, text: str) -> None:
+    """Update a teaching case's title, question and text, keeping its URL."""
+    case.title, case.question, case.text = title, question, text
+    case.save(update_fields=["title", "question", "text", "updated"])
+
+
+def case_delete(case: Case) -> None:
+    case.delete()
+
+
+def may_change_case(user: AbstractUser | AnonymousUser, case: Case) -> bool:
+    """Return whether the user may edit a case: they must be its author or a superuser, and allowed to create cases."""
+    return may_create(user) and (user.is_superuser or case.user_id == user.pk)
+
+
+def _find_unused_slug(title: str, taken: Container[str]) -> str:
+    stem = re.sub(r"[^a-z0-9]+", "-", title.lower()).strip("-")[:SLUG_LENGTH].strip("-") or "case"
+    existing = set(Case.objects.filter(slug__startswith=stem).values_list("slug", flat=True))
+    names = (stem if number == 1 else f"{stem}-{number}" for number in range(1, MAX_CASES + 2))
+    return next(name for name in names if name not in existing and name not in taken)

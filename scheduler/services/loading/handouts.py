@@ -1,0 +1,108 @@
+"""Gives users private copies of a cluster. A copy is an ordinary cluster, restricted to a group of one user."""
+
+import hashlib
+import re
+from typing import Literal
+
+from django.contrib.auth.models import Group, User
+from django.db.models import QuerySet
+from django.utils.text import slugify
+
+from scheduler.engine.errors import Refused
+from scheduler.models import Cluster
+from scheduler.models.access import Ancestor, Restriction
+from scheduler.models.transactions import write_atomically
+from scheduler.services.accounts.ownership import has_values_to_mask, record_owner
+from scheduler.services.accounts.restrictions import may_view_cluster
+from scheduler.services.accounts.roles import OPERATOR
+from scheduler.services.loading.branch import NAME_LENGTH, cluster_branch
+from scheduler.services.resources.clusters import cluster_delete
+
+_GROUP_STEM_LENGTH = 120
+
+
+def protect_original(original: Cluster, group_name: str) -> bool:
+    """Restrict the cluster to administrators unless it has a restriction, and return whether this changed anything.
+
+    Raises `Refused` if that restriction admits the whole group.
+    """
+    restriction, is_new = Restriction.objects.get_or_create(cluster_name=original.name)
+    if admitted := restriction.groups.filter(name__in=(group_name, OPERATOR)).first():
+        raise Refused(
+            f'Members of "{admitted}" could change {original}. First run: podium restrict {original} --group admin'
+        )
+    return is_new
+
+
+def hand_out_copy(
+    original: Cluster, user: User, *, replace: bool = False, shows_values: bool | None = None
+) -> tuple[Literal["created", "kept", "replaced"], str]:
+    """See that the user has a private copy of the cluster at `original.seq`. Return what was done, and its name.
+
+    Without `shows_values`, a kept copy stays as it is, and a new one is masked if the original has anything to mask.
+    It is one transaction. Raises `Refused`.
+    """
+    shows_new = not has_values_to_mask(original) if shows_values is None else shows_values
+    with write_atomically():
+        name = _reserve_name(original.name, user)
+        existing = Cluster.objects.filter(name=name).first()
+        if existing and not replace:
+            if not may_view_cluster(user, name):
+                raise Refused(f"{name} exists, but is hidden from this user. See: podium restrict {name}")
+            record_owner(existing, user, shows_values)
+            return "kept", name
+        if existing:
+            cluster_delete(existing.pk)
+        copy = cluster_branch(original.pk, original.seq, name)
+        _detach(copy, original.description)
+        record_owner(copy, user, shows_new)
+    return "replaced" if existing else "created", name
+
+
+def _detach(branch: Cluster, description: str) -> None:
+    """Cut a branch off from its ancestors, whose restrictions would lock its owner out."""
+    is_mirrored = branch.ancestors.filter(mirrored=True).exists()
+    branch.ancestors.all().delete()
+    if is_mirrored:  # it needs a login even if its restriction is lifted
+        Ancestor.objects.create(cluster=branch, name=branch.name, mirrored=True)
+    Cluster.objects.filter(pk=branch.pk).update(parent=None, description=description)
+
+
+def _reserve_name(original: str, user: User) -> str:
+    """Return the name of the user's copy, after restricting it to the user if it is new."""
+    group, names = _ensure_own_group(user), _list_names(original, user)
+    if reserved := group.restrictions.filter(cluster_name__in=names).first():
+        return reserved.cluster_name
+    for name in names:
+        if not any(rows.exists() for rows in _find_uses(name)):
+            Restriction.objects.create(cluster_name=name).groups.add(group)
+            return name
+    raise Refused(f'The name "{names[-1]}" is taken.')
+
+
+def _ensure_own_group(user: User) -> Group:
+    """The group's name ends with the user's ID, so that a later account of the same name inherits no copies."""
+    ending = f" (user {user.pk})"
+    group = Group.objects.filter(name__endswith=ending).first()
+    if group is None:
+        group = Group.objects.create(name=user.username[:_GROUP_STEM_LENGTH] + ending)
+    user.groups.add(group)
+    return group
+
+
+def _list_names(original: str, user: User) -> list[str]:
+    """Return the names that the copy may have, best first: `lab-ann`, then one such as `lab-ann-5f0c2e`."""
+    words = slugify(re.sub(r"[.@+_]", "-", user.username))
+    plain = f"{original}-{words}"
+    digest = hashlib.blake2b(f"{original} {user.pk}".encode(), digest_size=3).hexdigest()
+    unique = f"{plain[: NAME_LENGTH - len(digest) - 1].rstrip('-')}-{digest}"
+    return [plain, unique] if words and len(plain) <= NAME_LENGTH else [unique]
+
+
+def _find_uses(name: str) -> tuple[QuerySet[Cluster], QuerySet[Restriction], QuerySet[Ancestor]]:
+    """A deleted cluster's name counts too, as a restriction of it would hide the branches that remain."""
+    return (
+        Cluster.objects.filter(name=name),
+        Restriction.objects.filter(cluster_name=name),
+        Ancestor.objects.filter(name=name),
+    )

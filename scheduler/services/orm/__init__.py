@@ -1,0 +1,1 @@
+"""Turns a model's `save()`, `update()` and `delete()` into edits."""

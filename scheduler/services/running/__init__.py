@@ -1,0 +1,1 @@
+"""Steps and runs a stored cluster, advances its clock, and loads scenarios."""

@@ -1,0 +1,213 @@
+"""Applies a suggested fix as an edit, to a fork of the cluster, or to a new branch."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from functools import partial
+
+from scheduler import store
+from scheduler.analysis.causes import Remedy
+from scheduler.analysis.placement.workloads import explain_workload_placement
+from scheduler.analysis.settling import play_to_end
+from scheduler.analysis.stepping import LoadFacts, force_controllers
+from scheduler.analysis.withdrawn_pods import restore_withdrawn_pod
+from scheduler.analysis.workloads import find_pod_controller, find_top_owner, summarize_workloads
+from scheduler.engine.commands import AddObject, Command, UpdateObject
+from scheduler.engine.errors import Refused
+from scheduler.engine.events import Event as Happened
+from scheduler.engine.formatting import strip_markup
+from scheduler.engine.framework.fixes.change import Clone, Delete, Fix
+from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.fixes.execution import (
+    apply_as_edit,
+    apply_edits,
+    apply_plan,
+    awaits_controllers,
+    enable_autoscalers,
+    enable_controllers,
+)
+from scheduler.fixes.placement import find_pattern_fixes
+from scheduler.fixes.plan import Plan, Recreate, Resize, Step, plan_edits, plan_fix
+from scheduler.fixes.report import build_remedy
+from scheduler.fixes.scaling import needs_autoscaler
+from scheduler.fixes.search import Search, Tried
+from scheduler.manifests.admit import Admission
+from scheduler.models import Cluster
+from scheduler.services.edits.purposes import Purpose, Target
+from scheduler.services.loading.branch import BranchEdit, cluster_branch
+from scheduler.services.resources.pods import get_pod_key
+from scheduler.services.trials.tries import Outdated, TriedChange
+from scheduler.services.writing.past import load_settled_state
+from scheduler.services.writing.settling import MAX_STEPS
+from scheduler.store.visibility import reveal_values, select_visible
+from scheduler.what_if.comparison import compare_with_settled
+from scheduler.what_if.result import Result
+
+TITLE_LENGTH = 120
+_OUTDATED = "This fix no longer applies."
+_EDIT_TITLE_LENGTH = 80
+
+
+def build_fix_change(cluster: Cluster, seq: int, remedy: Remedy, others: Iterable[ObjectKey] = ()) -> TriedChange:
+    """Return a remedy that was found at event `seq` as a change for Try. Raises `Refused`.
+
+    `others` are further top-level workloads that it is meant to help.
+    """
+    with reveal_values(), store.reading(cluster.pk, seq) as state:
+        keys = list(list_edited_keys(_plan_remedy(state, remedy).steps))
+        targets = tuple(_list_targets(state, dict.fromkeys([remedy.workload, *others])))
+    keys += [get_pod_key(remedy.pod)] if remedy.pod else []
+    purpose = Purpose(_name_edit(remedy), targets, fixed=remedy.workload if remedy.is_playable else None)
+    return TriedChange(partial(_make_remedy, remedy), purpose, keys, seq)
+
+
+def _name_edit(remedy: Remedy) -> str:
+    """Return "" if the title is long or has a condition. The edit is then named after its events, like any other."""
+    fix = remedy.fix
+    if fix and fix.is_conditional:
+        return ""
+    title = strip_markup((fix.short_title or fix.title) if fix else remedy.title)
+    return "" if len(title) > _EDIT_TITLE_LENGTH else title
+
+
+def list_edited_keys(steps: Iterable[Step]) -> Iterator[ObjectKey]:
+    for step in steps:
+        yield step.key
+        if isinstance(step, Clone):
+            yield step.new_key
+
+
+def _plan_remedy(state: Simulation, remedy: Remedy) -> Plan:
+    if remedy.fix is None:
+        return plan_edits(state, remedy.edits)
+    if remedy.pod not in restore_withdrawn_pod(state, remedy.pod).pods:
+        raise Outdated(f"`{remedy.pod}` does not exist, so its fix was not tried.")
+    return plan_fix(state, remedy.pod, remedy.fix.edits, state)
+
+
+def _list_targets(state: Simulation, owners: Iterable[ObjectKey]) -> Iterator[Target]:
+    """A workload with one Pending pod is known by that pod."""
+    workloads = summarize_workloads(state)
+    for owner in filter(workloads.__contains__, owners):
+        pending = workloads[owner].pending
+        yield Target(owner, pending[0].key if len(pending) == 1 else "")
+
+
+def _make_remedy(remedy: Remedy, state: Simulation, load_facts: LoadFacts) -> list[Happened]:
+    """Change no setting, unless the fix works through an autoscaler or its own steps wait for a controller."""
+    plan, events = _plan_remedy(state, remedy), list[Happened]()
+    is_scaled = remedy.fix is not None and needs_autoscaler(remedy.fix)
+    if (is_scaled or awaits_controllers(plan)) and not state.settings.controllers:
+        events += force_controllers(state, load_facts, wakes_autoscalers=is_scaled)
+    for command in enable_autoscalers(state) if is_scaled else ():
+        events += state.handle(command)
+    apply_as_edit(state, plan, partial(_handle_admitted, state, plan, events), remedy.pod if remedy.fix else "")
+    return events
+
+
+def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "", *, named: bool = False) -> Cluster:
+    """Create a branch at event `seq` and apply a suggested fix to it, leaving the pod or its replacement pending.
+
+    With `named`, the branch is named after the fix. Raises `Refused` (also if the fix does not apply to that state),
+    `Invalid`, `Cluster.DoesNotExist`.
+    """
+    with store.reading(cluster_id, seq) as simulation:
+        fix = find_fix(simulation, pod, fix_id)
+    return branch_with_remedy(cluster_id, seq, Remedy(fix.title, fix=fix, pod=pod), actor, named=named)
+
+
+def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "", *, named: bool = True) -> Cluster:
+    """Create a branch at event `seq` and apply the remedy's fix or edits to it. Raises `Refused` or `Invalid`."""
+    with reveal_values(), store.reading(cluster_id, seq) as simulation:
+        plan = plan_fix(simulation, remedy.pod, remedy.fix.edits, simulation) if remedy.fix else None
+    title = strip_markup(remedy.title)[:TITLE_LENGTH]
+    edit = BranchEdit(lambda state: _apply_remedy(state, remedy, plan), title, title)
+    return cluster_branch(cluster_id, seq, actor=actor, change=title if named else "", edit=edit)
+
+
+def simulate_remedy(cluster_id: int, seq: int, remedy: Remedy) -> Result:
+    """Run the remedy on a fork of the state at event `seq`, and return what it changes. Raises `PodiumError`."""
+    before = select_visible(load_settled_state(cluster_id, seq))
+    plan = plan_fix(before, remedy.pod, remedy.fix.edits, before) if remedy.fix else None
+    after = fork(before, autoscalers=True)
+    _apply_remedy(after, remedy, plan, is_stored=False)
+    play_to_end(after, MAX_STEPS)
+    return compare_with_settled(before, after, None, MAX_STEPS)
+
+
+def find_pod_remedy(simulation: Simulation, pod: str, fix_id: str) -> Remedy:
+    """Return the fix with this id among those that the pod's page lists, with its commands. Raises `Refused`."""
+    search = Search(simulation, pod)
+    places = sorted(enumerate(search.candidates), key=lambda pair: all(fix.id != fix_id for fix in pair[1]))
+    for tried in (search.try_candidate(place) for place, _ in places):
+        if tried.fix.id == fix_id:
+            workload = find_top_owner(simulation, find_pod_controller(simulation, search.pod))
+            return replace(build_remedy(tried), workload=workload, fix=tried.fix, pod=pod)
+    raise Refused(_OUTDATED)
+
+
+def find_placement_remedy(simulation: Simulation, workload: ObjectKey, remedy_id: str) -> Remedy:
+    """Return the remedy with this id among those that place a workload's pods differently. Raises `Refused`."""
+    placement = explain_workload_placement(simulation, workload)
+    for tried in find_pattern_fixes([summary.pattern for summary in placement.replays]) if placement else ():
+        remedy = build_placement_remedy(simulation, tried)
+        if remedy.id == remedy_id and remedy.is_playable:
+            return remedy
+    raise Refused(_OUTDATED)
+
+
+def build_placement_remedy(state: Simulation, tried: Tried) -> Remedy:
+    """It is playable if its trial took steps on the cluster, and did not only schedule the pods anew."""
+    remedy, steps = build_remedy(tried), tried.result.plan.steps
+    pod = next((edit.key for edit in tried.fix.edits if edit.key[0] == "Pod"), None)
+    if not (tried.result.fits and steps and pod):
+        return remedy
+    workload, deletions = find_top_owner(state, pod), tuple(step for step in steps if isinstance(step, Delete))
+    if len(deletions) == len(steps):
+        return replace(remedy, workload=workload, edits=deletions)
+    return replace(remedy, workload=workload, fix=tried.fix, pod="/".join(pod[1:]))
+
+
+def find_fix(simulation: Simulation, pod: str, fix_id: str) -> Fix:
+    """Return the pod's candidate fix with this id. Raises `Refused` if there is none."""
+    if (fix := Search(simulation, pod).fix(fix_id)) is not None:
+        return fix
+    raise Refused(_OUTDATED)
+
+
+def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None, *, is_stored: bool = True) -> list[Happened]:
+    """Only a stored cluster has whole manifests to validate. A fork takes the commands as the fix's trial did."""
+    is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)  # as in the trial
+    commands = enable_autoscalers(state) if is_scaled else enable_controllers(state)
+    events = [event for command in commands for event in state.handle(command)]
+    if state.has_grace_periods:  # the branch goes on as the trial did
+        events += state.change_settings(state.settings.drop_grace_periods())
+
+    def handle(command: Command) -> None:
+        if is_stored:
+            _handle_admitted(state, plan or Plan(), events, command)
+        else:
+            events.extend(state.handle(command))
+
+    if plan:
+        apply_plan(state, remedy.pod, plan, handle)
+    else:
+        apply_edits(state, remedy.edits, handle)
+    return events
+
+
+def _handle_admitted(state: Simulation, plan: Plan, events: list[Happened], command: Command) -> None:
+    recreated = {step.key for step in plan.steps if isinstance(step, Recreate | Resize)}
+    events += state.handle(_admit_command(state, command, recreated))
+
+
+def _admit_command(state: Simulation, command: Command, recreated: set[ObjectKey]) -> Command:
+    """Return the command with its manifest validated and defaulted by admission, if it adds or updates an object."""
+    if isinstance(command, AddObject):
+        return AddObject(*Admission(state).create(command.manifest))
+    if isinstance(command, UpdateObject):
+        recreates = key_of(command.kind, command.manifest) in recreated
+        kind, manifest, _ = Admission(state).apply(command.manifest, recreates=recreates)
+        return UpdateObject(kind, manifest)
+    return command

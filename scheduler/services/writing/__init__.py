@@ -1,0 +1,1 @@
+"""Commits events to the log, updates the tables, notifies browsers, and reads what was stored."""
