@@ -1,4 +1,9 @@
-"""Ends an edit whose request has `?settle=1`: runs the cluster until it settles, and shows one result."""
+"""Ends an edit whose request has `?settle=1`: runs the cluster until it settles, and shows one result.
+
+The run is stored. In it, pods stop at once, and Karpenter removes no nodes. It leaves alone what is stuck for a reason
+that Podium does not simulate. For example, a pod that is Pending in the dump because a volume provisioner is broken
+stays Pending, or any edit would seem to have fixed it.
+"""
 
 import logging
 from contextlib import suppress
