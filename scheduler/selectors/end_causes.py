@@ -27,7 +27,11 @@ def join_causes(
     explain: Callable[[_Subject], str],
     format_shared: Callable[[str], str] = str,
 ) -> str:
-    """Return the cause that all share, or else that of the first, after its name."""
+    """Return a sentence with the cause that all subjects share, or else with the first one's name and cause.
+
+    Each of `subjects` is a key, and the value for which `explain` returns a cause. `format_shared` rewords a shared
+    cause. The result is "" if the first has no cause.
+    """
     cause = _find_shared_cause([subject for _, subject in subjects], explain)
     if cause is None:
         return _name_cause(subjects[0][0], explain(subjects[0][1]))
@@ -35,7 +39,7 @@ def join_causes(
 
 
 def _find_shared_cause(subjects: Sequence[_Subject], explain: Callable[[_Subject], str]) -> str | None:
-    """Return the cause of all, "" if the first has none, or None if they differ or are too many to compare."""
+    """Return the cause of all as a sentence, "" if the first has none, or None if they differ or are too many."""
     if len(subjects) > _MAX_COMPARED:
         return None
     cause = explain(subjects[0])
@@ -45,11 +49,16 @@ def _find_shared_cause(subjects: Sequence[_Subject], explain: Callable[[_Subject
 
 
 def _name_cause(key: ObjectKey, cause: str) -> str:
+    """Return the cause as a sentence that begins with the object's name, or "" if there is no cause."""
     return cause and f"`{format_name(key)}`: {cause.removesuffix('.')}."
 
 
 def describe_waiting(state: Simulation, pods: Sequence[Pod], *, is_labelled: bool = False) -> str:
-    """Like `join_causes`, for Pending pods. One stands for the replicas that have equal rules."""
+    """Return why the Pending `pods` wait: the cause that all share, or else the first one's name and cause, or "".
+
+    One pod stands for the replicas that have the same spec. With `is_labelled`, a shared cause follows the number of
+    pods, or the name of the only one.
+    """
     distinct: list[Pod] = []
     for pod in pods:
         if len(distinct) <= _MAX_COMPARED and not any(_are_alike(pod, other) for other in distinct):
@@ -63,11 +72,17 @@ def describe_waiting(state: Simulation, pods: Sequence[Pod], *, is_labelled: boo
 
 
 def _are_alike(pod: Pod, other: Pod) -> bool:
+    """Return whether both pods have a controller, the same one, and equal specs."""
     owner = get_controller(pod)
     return owner is not None and owner == get_controller(other) and pod.spec == other.spec
 
 
 def _describe_cause(state: Simulation, subject: str, pod: Pod) -> str:
+    """Return sentences on why a Pending pod has no node: a gate, its diagnosis, the filters or a stuck rollout.
+
+    `subject` is the word for the pod, "It" or "Each". The result is "" if the pod is not queued, a node would take it,
+    or a filter fails with an error.
+    """
     if gates := pod.spec.scheduling_gates:
         return f"Held by the scheduling {'gates' if gates[1:] else 'gate'} {list_names(gate.name for gate in gates)}."
     queued = state.queued(pod.key)
@@ -85,7 +100,7 @@ def _describe_cause(state: Simulation, subject: str, pod: Pod) -> str:
 
 
 def _holds_up_rollout(state: Simulation, pod: Pod) -> bool:
-    """Return whether the pod is of a Deployment's newest ReplicaSet, while an older one still has replicas."""
+    """Return whether the pod is of an unpaused Deployment's newest ReplicaSet, while an older one has replicas."""
     own = state.cluster.get(*key) if (key := controller_of(pod)) else None
     owner = controller_of(own) if own else None
     deployment = state.cluster.get(*owner) if owner else None

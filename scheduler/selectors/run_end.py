@@ -41,38 +41,41 @@ from scheduler.store.log import list_possible_refusals
 class RunEnd(NamedTuple):
     """How things stand at the end of a run. Its texts have markup."""
 
-    standing: str  # says all of it; the other fields have its parts
-    is_cut_short: bool
-    timer_us: int | None  # how far the clock can still skip
-    timer_name: str  # a `TimerName`, which is "" if it has none
-    pending: tuple[ObjectKey, ...] = ()
+    standing: str  # sentences about all of it but the `losses`; the other fields have its parts
+    is_cut_short: bool  # whether a cycle, or a timer that does not merely repeat, is still to come
+    timer_us: int | None  # the time until the next timer, to which the clock can still skip
+    timer_name: str  # that timer's `TimerName`, or ""
+    pending: tuple[ObjectKey, ...] = ()  # Pending pods, those of `short` workloads first
     stranded: tuple[ObjectKey, ...] = ()  # pods on a node that is down or missing
     short: tuple[ObjectKey, ...] = ()  # workloads that lack ready pods
     unready: tuple[ObjectKey, ...] = ()  # workloads with placed pods that are not Ready
     outdated: tuple[ObjectKey, ...] = ()  # workloads with old pods
     evicted: tuple[ObjectKey, ...] = ()  # workloads that lose pods over and over
-    refused: tuple[ObjectKey, ...] = ()  # objects that were not created
-    drains: str = ""
-    cause: str = ""  # of the Pending pods, named if there are other problems; or else of several short workloads
-    is_out_of_time: bool = False
+    refused: tuple[ObjectKey, ...] = ()  # objects that the import or a scenario could not create
+    drains: str = ""  # sentences about the drains that are blocked
+    cause: str = ""  # why the pods are Pending or, if none is, why several workloads are short
+    is_out_of_time: bool = False  # whether something is still due, but further ahead than a run waits
     changed: ObjectKey | None = None  # the workload that changed last, which `standing` tells of
     lost_zone: str = ""  # only a released field
     node_count: int = 0
     awaiting: tuple[ObjectKey, ...] = ()  # Pending pods that have had no answer from the `awaited` schedulers
-    awaited: str = ""
+    awaited: str = ""  # the names of those schedulers, as a phrase
     has_answered: bool = False  # whether each of those has made a cycle
     is_short_otherwise: bool = False  # whether a workload without a Pending pod is short
     remarks: str = ""  # `standing` without its count of pods
-    losses: Losses = Losses()
-    why_short: str = ""  # each of these three is about the only such workload
-    why_unready: str = ""
-    why_outdated: str = ""
-    overdue: tuple[ObjectKey, ...] = ()  # past their progress deadline
+    losses: Losses = Losses()  # sentences about the pods that have gone since the latest change
+    why_short: str = ""  # a clause about the `short` workload, if there is exactly one
+    why_unready: str = ""  # likewise for `unready`
+    why_outdated: str = ""  # likewise for `outdated`
+    overdue: tuple[ObjectKey, ...] = ()  # workloads that are past their progress deadline
     typeless_pool: str = ""  # the NodePool that lacks instance types for the first Pending pod
 
     @property
     def only_awaits(self) -> bool:
-        """Whether nothing is wrong, except that pods wait for another scheduler."""
+        """Whether pods are Pending, all of them await another scheduler, and nothing else is wrong.
+
+        `unready`, `outdated` and `overdue` are not considered.
+        """
         has_others = self.stranded or self.evicted or self.refused or self.drains or self.is_short_otherwise
         if self.losses.unreplaced:
             return False
@@ -80,6 +83,10 @@ class RunEnd(NamedTuple):
 
     @property
     def text(self) -> str:
+        """The whole description: "Nothing is left to step.", the `losses` and `standing`.
+
+        If the run `is_out_of_time`, it is `standing` alone.
+        """
         return (
             self.standing
             if self.is_out_of_time
@@ -88,10 +95,16 @@ class RunEnd(NamedTuple):
 
     @property
     def has_problems(self) -> bool:
+        """Whether a pod is Pending, a workload is short or a drain is blocked, unless the run `is_out_of_time`."""
         return not self.is_out_of_time and bool(self.pending or self.short or self.drains)
 
 
 def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) -> RunEnd:
+    """Return how things stand in `state`, where a run has ended: its problems, their causes and the next timer.
+
+    `failures` are the run's failed attempts. A run that is out of time gets no losses, and only its Pending pods get a
+    cause.
+    """
     ending, summaries = failures.get_ending(state), discount_gangs(state, summarize_workloads(state))
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
     short = tuple(list_short_workloads(summaries.values()))
@@ -110,7 +123,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         describe_end(state, failures),
         is_cut_short=ending.judge(state) is End.CUT_SHORT,
         timer_us=None if due_us is None else due_us - state.now_us,
-        timer_name=ending.name_next_timer(state) or _name_flush(state),
+        timer_name=ending.name_next_timer(state) or _name_periodic_retry(state),
         pending=tuple(get_key("Pod", pod) for pod in pending),
         stranded=tuple(sorted(get_key("Pod", pod) for pod in stranded)),
         short=short,
@@ -133,6 +146,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         return end._replace(remarks=end.standing, cause=describe_waiting(state, pending) if pending else "")
 
     def explain_only(keys: tuple[ObjectKey, ...], explain: Callable[[Simulation, WorkloadSummary], str]) -> str:
+        """Return `explain`'s text for the workload in `keys` if there is exactly one, or else ""."""
         return explain(state, summaries[keys[0]]) if len(keys) == 1 and keys[0] in summaries else ""
 
     end = end._replace(
@@ -164,21 +178,25 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
 
 
 def _explain_shortages(state: Simulation, short: list[WorkloadSummary]) -> str:
+    """Return a sentence on why several workloads are short of pods, as `join_causes` does, or "" for fewer than two."""
     subjects = [(summary.key, summary) for summary in short]
     return join_causes(subjects, lambda summary: explain_shortage(state, summary)) if short[1:] else ""
 
 
-def _name_flush(state: Simulation) -> TimerName:
+def _name_periodic_retry(state: Simulation) -> TimerName:
+    """Return a name for the next timer if it is the periodic retry of Unschedulable pods, or else an empty name."""
     since_us = state.queue.unschedulable.oldest_us(UNSCHEDULABLE)
     is_next = since_us is not None and get_leftover_flush_us(state, since_us) == state.next_timer_us
     return build_timer_name("the periodic retry of Unschedulable pods", "retry") if is_next else TimerName()
 
 
 def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:
+    """Return a sentence that names the objects after "`label`:", or "" if there are none."""
     return f"{label}: {list_objects(keys)}." if keys else ""
 
 
 def _count_placed_pods(state: Simulation, pods: list[Pod]) -> str:
+    """Return a sentence on how many of the unfinished `pods` are on a node, or that there are no nodes or pods."""
     nodes = {node.name for node in state.objects("Node")}
     if omission := describe_omitted_basics(state):
         return omission
@@ -190,6 +208,7 @@ def _count_placed_pods(state: Simulation, pods: list[Pod]) -> str:
 
 
 def _describe_empty_nodes(state: Simulation, pods: list[Pod]) -> str:
+    """Return sentences that count the autoscalers' nodes with only DaemonSet or static pods, which Run keeps, or ""."""
     occupied = {pod.node_name for pod in pods if not is_node_bound(pod)}
     empty = RemovalRules(state).owners.keys() - occupied
     if not empty:

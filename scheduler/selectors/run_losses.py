@@ -21,6 +21,11 @@ class Losses(NamedTuple):
 
 
 def describe_losses(cluster: Cluster, state: Simulation) -> Losses:
+    """Return sentences about the pods that were taken from their nodes since the latest change, or else the start.
+
+    They name the bare pods that nothing replaces, and the pods that the user's own scheduler deleted. For a mirror,
+    only the state's last event counts.
+    """
     with reading_lives(cluster, state.seq) as lives:
         departures = list_departures(lives.families.values(), state.seq)
     if not departures:
@@ -39,7 +44,10 @@ def describe_losses(cluster: Cluster, state: Simulation) -> Losses:
 
 
 def _is_lost(state: Simulation, departure: Departure) -> bool:
-    """A pod that somebody deleted is not lost, unless it went with its node."""
+    """Return whether the pod that left was a bare pod, and no active pod has its name now.
+
+    A pod that somebody deleted is not lost, unless its node is gone too.
+    """
     life, stretch = departure
     namesake = state.pod(life.key)
     if life.owner[0] != "Pod" or (namesake and is_active(namesake)):
@@ -48,6 +56,7 @@ def _is_lost(state: Simulation, departure: Departure) -> bool:
 
 
 def _describe_unreplaced(state: Simulation, lost: list[Departure]) -> str:
+    """Return a sentence that names the lost pods, says how they left and that they have no owner, or "" for none."""
     if not lost:
         return ""
     names = list_names(life.key for life, _ in lost)
