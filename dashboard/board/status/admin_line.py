@@ -21,7 +21,10 @@ _QUEUES = {"ActiveQ": PLACES["active"], "BackoffQ": PLACES["backoff"], "Unschedu
 
 
 def render_admin_line(cluster: Cluster, past: Position | None, *, can_write: bool) -> str:
-    """Return the line at the `past` position, or else at `cluster.seq`. Viewers share it, and it simulates nothing."""
+    """Return the HTML of the admin's line at the `past` position, or else at `cluster.seq`.
+
+    Viewers share it, and it simulates nothing.
+    """
     position = past or Position(cluster.seq)
     with store.reading(cluster.pk, position.seq) as state:
         counts, now_us = state.queue.counts(), state.now_us
@@ -48,7 +51,10 @@ def render_admin_line(cluster: Cluster, past: Position | None, *, can_write: boo
 
 
 def present_admin_moment(context: RequestContext) -> dict[str, Any]:
-    """Return the line of an admin page's cluster, and which moment the page shows."""
+    """Return the template context with an admin page's line and the moment that it shows, or {} without a cluster.
+
+    `line` is "" until this process has loaded the cluster. `page_seq` is None if no step can outdate the page.
+    """
     request = context.request
     current, moment = find_current_cluster(request), get_moment(request)
     cluster = Cluster.objects.select_related("mirror").filter(pk=current.pk).first() if current else None
@@ -74,6 +80,6 @@ def present_admin_moment(context: RequestContext) -> dict[str, Any]:
 
 
 def _shows_state(context: RequestContext) -> bool:
-    """Return whether a step can outdate the page."""
+    """Return whether the admin page shows clusters, events or objects that a step can change. An add form does not."""
     model = getattr(context.get("opts"), "model", None)
     return model in (Cluster, Event, *PROJECTED) and not context.get("add")

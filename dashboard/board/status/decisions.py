@@ -1,4 +1,4 @@
-"""Gives the status line the sentence of a cycle. One that is not the last step is named by its number."""
+"""Gives the status line the sentence of a cycle, which is called its decision here."""
 
 from dataclasses import replace
 
@@ -12,19 +12,28 @@ from scheduler.store.visibility import reveal_values
 
 
 def load_last_decision(moment: Moment, phase: str = "") -> CycleView | None:
+    """Return the view of the cycle that is open at the moment, or else of the last one, or None.
+
+    With `phase`, an open cycle is shown as it is after that phase.
+    """
     with reveal_values():  # as the board does: no cycle reads a sensitive value
         cycle = load_latest_cycle(moment.cluster, moment.position.seq, phase)
     return cycle.view if cycle else None
 
 
 def describe_decision(moment: Moment, cycle: CycleView) -> str:
+    """Return the cycle's sentence. Unless the cycle is the last step, its number in the run comes first."""
     if moment.steps and moment.steps.cycle == cycle["number"]:
         return moment.line.details["Last step"]
     return f"Cycle {cycle['run_number']:,} · {cycle.get('headline') or cycle['sentence']}"
 
 
 def write_tie_headline(moment: Moment, usual: Headline) -> Headline:
-    """Return `usual`, unless the latest edit has just decided a tie. It then has that edit's forecast and buttons."""
+    """Return `usual`, unless the latest edit has chosen the winner of the last cycle's tie.
+
+    The headline then tells of that cycle, and has the edit's buttons. Its note has the node that the draw gave, and the
+    edit's forecast. A page without a note, and a line with "See why" or "Skip", keep `usual`.
+    """
     cluster, line = moment.cluster, moment.line
     has_own_actions = bool(usual.why_url or line.skip)
     if not line.log.change_rows or line.page.kind != "lanes" or has_own_actions:

@@ -18,16 +18,17 @@ from scheduler.services.edits.purposes import list_targets
 
 
 def write_end_headline(moment: Moment) -> Headline:
-    """Return the latest change's result, or else how things stand.
+    """Return the headline at the end of a run: the latest change's result, or else how things stand.
 
-    After a decision of the user's own scheduler, that is the headline, and the rest is its note.
+    If pods only wait for another scheduler, it says that instead. If the user's own scheduler made the last cycle, a
+    page with a note has that cycle as its headline, and the rest as the note.
     """
     cluster, line, _, _, steps = moment
     assert steps is not None
     end = steps.outlook.end
     assert end is not None
     own_decision = _describe_own_decision(moment) if line.page.kind == "lanes" else ""
-    tells_result = not own_decision if line.page.kind == "lanes" else _tells_of_try(moment, end)
+    tells_result = not own_decision if line.page.kind == "lanes" else _shows_try_result(moment, end)
     if end.only_awaits and not hasattr(cluster, "mirror"):
         headline = _describe_wait(cluster, end)
     elif tells_result and (report := load_report(moment, end)):
@@ -40,14 +41,21 @@ def write_end_headline(moment: Moment) -> Headline:
     return replace(headline, effect=ending)
 
 
-def _tells_of_try(moment: Moment, end: RunEnd) -> bool:
-    """A page without a note has the result of a Try, unless it must tell of a problem that it does not show."""
+def _shows_try_result(moment: Moment, end: RunEnd) -> bool:
+    """Return whether the latest change was a Try, and the run has no problem that the page leaves unshown.
+
+    Only then does a page without a note get the change's result as its headline.
+    """
     worst = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end)
     return bool(list_targets(moment.line.log.change_rows)) and not worst.effect
 
 
 def describe_other_effects(moment: Moment, end: RunEnd, *, is_refused_change: bool) -> str:
-    """Return what is to be said beside a refusal, which may be that of a later command that wrote nothing."""
+    """Return the sentences that go beside a refused eviction: the change's effects, and the run's other problems.
+
+    The effects need `is_refused_change`, because a later command that wrote nothing may be the refused one. A page
+    without a note gets only the worst problem. Blocked drains are left out.
+    """
     end = end._replace(drains="")  # the refusal says that
     has_note = moment.line.page.kind == "lanes"
     if has_note and (report := load_report(moment, end)):
@@ -57,7 +65,10 @@ def describe_other_effects(moment: Moment, end: RunEnd, *, is_refused_change: bo
 
 
 def _describe_own_decision(moment: Moment) -> str:
-    """Return the run's last cycle if the user's scheduler made it, even if a controller has had a step since."""
+    """Return the sentence of the run's last cycle if the user's own scheduler made it, or else "".
+
+    A controller's steps may have followed that cycle, but a change may not.
+    """
     cluster, line, _, _, steps = moment
     if steps and steps.cycle is not None:
         return line.details["Last step"] if steps.is_own_cycle else ""
@@ -73,13 +84,18 @@ def _describe_own_decision(moment: Moment) -> str:
 
 
 def _describe_wait(cluster: Cluster, end: RunEnd) -> Headline:
+    """Return the headline of pods that wait for other schedulers, and how to connect until each has made a cycle."""
     sentence = f"{count(len(end.awaiting), 'pod waits', 'pods wait')} for {end.awaited}."
     note = "" if end.has_answered else f"It connects with `{PROGRAM} kubeconfig {cluster.name} --scheduler`."
     return Headline(sentence, note)
 
 
 def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headline:
-    """Return how things stand. A problem never follows good news in one line, which may lose its last clause."""
+    """Return the headline of how things stand at the end of a run, with the worst problem if there is one.
+
+    With `tells_cycle`, it may also have the cycle that the run ends with. With nothing else to say, it tells how full
+    the cluster is. A problem comes before good news, because a long line may lose its last clause.
+    """
     cluster, line = moment.cluster, moment.line
     lead, troubles = _choose_lead(moment), list_troubles(end)
     worst = write_problem_headline(line.page, cluster, troubles, end)
@@ -102,11 +118,15 @@ def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headli
 
 
 def _count_other_troubles(end: RunEnd) -> str:
-    """Count the problems that come after the worst, whose sentence also has the drains and the deadlines."""
+    """Return sentences that count the problems after the worst, whose own sentence has the drains and deadlines."""
     return count_troubles(end._replace(drains="", overdue=()), list_troubles(end)[0].keys)
 
 
 def _choose_lead(moment: Moment) -> str:
+    """Return the opening "The run has ended.", or "There is nothing to step." if no step has followed the change.
+
+    The board gets "" in place of the latter.
+    """
     if moment.line.log.latest_change.has_steps:
         return "The run has ended."
     return "" if moment.is_on_board else "There is nothing to step."

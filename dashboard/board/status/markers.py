@@ -1,4 +1,4 @@
-"""The markers that stand before a sentence. A long sentence may lose a clause, but never one of these."""
+"""The markers: short labels before the status line's sentence. A long sentence may lose a clause, but never these."""
 
 from typing import Literal, NamedTuple
 
@@ -18,7 +18,10 @@ CUT_SHORT = Marker("Cut short", "warn")
 
 
 def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skipped: int = 0) -> list[Marker]:
-    """Return the markers of an edit's outcome, and of the edits that the `log` or a forecast has `skipped`."""
+    """Return a marker for an outcome that is cut short or fails, and one that counts the edits which a rerun skips.
+
+    That count is `skipped` or the number in the `log`, whichever is larger.
+    """
     markers = []
     if outcome and outcome.is_cut_short:
         markers.append(CUT_SHORT)
@@ -32,7 +35,10 @@ def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skippe
 
 
 def _name_failure(outcome: EditOutcome) -> str:
-    """The edit itself was saved, so say what comes of it."""
+    """Return the marker's label for a failing outcome, such as "Drain blocked".
+
+    The edit itself was saved, so the label says what comes of it.
+    """
     if outcome.pending:
         return f"Leaves {outcome.pending:,} Pending"
     if outcome.blocked_nodes or outcome.has_stuck_drain:

@@ -30,7 +30,10 @@ def present_status(
     past: Position | None = None,
     steps: Steps | None = None,
 ) -> StatusLine:
-    """Return the line at the `past` position, or else at the latest. Without `steps`, it may be incomplete."""
+    """Return the status line at the `past` position, or else at the latest event.
+
+    `bar` is the latest change's forecast. Without `steps`, the line may be incomplete; see `needs_steps`.
+    """
     end = steps.outlook.end if steps and not past else None
     line = StatusLine(page, log, _choose_state(cluster, log, bar, past, steps), is_done=end is not None)
     line.is_first = not (steps.last or log.edits) if steps else not log.is_changed and not hasattr(cluster, "mirror")
@@ -70,7 +73,10 @@ def present_status(
 def present_saved_status(
     cluster: Cluster, first_seq: int, position: Position, steps: Steps, log: EditLog | None = None
 ) -> StatusLine:
-    """Return the line of a saved run from `first_seq` to the cluster's event. It has no edits menu for outcomes."""
+    """Return the status line at a position in a saved run, which goes from `first_seq` to `cluster.seq`.
+
+    A saved run has no edits menu, so the line keeps the latest change's outcome at every step.
+    """
     log = log or load_edits(cluster.pk, position.seq)
     is_last = position == Position(cluster.seq)
     end = steps.outlook.end
@@ -102,6 +108,7 @@ def needs_steps(
 def _choose_state(
     cluster: Cluster, log: EditLog, bar: ForecastBar | None, past: Position | None, steps: Steps | None
 ) -> State:
+    """Return the line's state: the first that applies, in the order of `State`."""
     is_done = steps is not None and steps.outlook.end is not None
     if past:
         return "past"
@@ -119,7 +126,10 @@ def _choose_state(
 
 
 def _add_steps(moment: Moment, steps: Steps) -> None:
-    """A cycle gets the sentence that the board's picture comes with."""
+    """Add the details "Last step", "Cycle", "Now" and "Next" to the moment's line, as far as they apply.
+
+    If the last step is a cycle, it gets the sentence that the board shows with that cycle.
+    """
     cluster, line, _, position, _ = moment
     line.details["Last step"] = steps.last
     if steps.cycle is not None and (cycle := load_last_decision(moment, position.phase)):
@@ -132,7 +142,10 @@ def _add_steps(moment: Moment, steps: Steps) -> None:
 
 
 def add_change(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
-    """Add the latest change's outcome. After the next step, the edits menu has it."""
+    """Add the latest change to the line, if there is one: its titles and fields, and its outcome or forecast.
+
+    The outcome and the forecast are usually left out once the change has been played, as the edits menu has them.
+    """
     log = line.log
     if not log.change_rows:
         return
@@ -153,16 +166,22 @@ def add_change(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> N
 
 
 def _add_stored_outcome(line: StatusLine, cluster: Cluster) -> None:
+    """Add the markers of the latest change's stored outcome to the line, and a detail with its titles and result."""
     result = read_latest_result(cluster, line.log)
     line.markers += list_markers(result.outcome, line.log, result.skipped)
     line.details[number_change(line.log)] = join_sentences(list_change_titles(cluster, line.log), result.sentence)
 
 
 def _link_comparison(cluster: Cluster, since: int) -> str:
+    """Return the URL of the page that compares the runs with and without the edits from event `since` on."""
     return reverse("edit-compare", args=(cluster.name,), query={"since": since})
 
 
 def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
+    """Add the forecast's details and its Compare link to the line, and note whether it is still awaited.
+
+    Before the change's first step, also set `drawn_seq`, and mark the line as done if the forecast has nothing to run.
+    """
     forecast, titles = bar.forecast, list_change_titles(cluster, line.log)
     is_compared = line.page.path == reverse("edit-compare", args=(cluster.name,))
     if not (is_compared or line.refusal or (forecast and forecast.is_undecided)):
@@ -186,6 +205,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
 
 
 def _add_end(line: StatusLine, end: RunEnd) -> None:
+    """Add the run's end to the line: the detail "Now", the marker "Cut short" if it was, and the timer to skip to."""
     line.details["Now"] = join_sentences(*end.losses, end.standing)
     if end.is_cut_short and CUT_SHORT not in line.markers:
         line.markers.append(CUT_SHORT)

@@ -16,12 +16,16 @@ _gaps: LRUCache[tuple[store.Identity, int], tuple[Notice, ...]] = LRUCache(64)
 
 
 def load_fullness(cluster: Cluster) -> Fullness:
+    """Return sentences on how full the cluster is at its latest event, cached."""
     key = store.get_identity(cluster.pk), cluster.seq
     return _fullness.get_or_create(key, lambda: store.read_with(cluster.pk, cluster.seq, describe_fullness))
 
 
 def load_input_gaps(cluster: Cluster, change_seq: int, seq: int) -> tuple[Notice, ...]:
-    """Return what the imported files lack at event `seq`. No step after the latest change alters that."""
+    """Return the notices of what the imported files lack, as of event `seq`.
+
+    They are cached by `change_seq`, the latest change's last write, because no step alters them.
+    """
 
     def describe() -> tuple[Notice, ...]:
         with store.reading(cluster.pk, seq) as state:
@@ -32,13 +36,14 @@ def load_input_gaps(cluster: Cluster, change_seq: int, seq: int) -> tuple[Notice
 
 
 def omit_gaps(note: str, gaps: Iterable[Notice]) -> str:
-    """Return the note without the gaps that it quotes from a forecast. The marker and the details have them."""
+    """Return the note without the text of these gaps, which a forecast may quote. The line's details have them."""
     for gap in gaps:
         note = re.sub(rf"{re.escape(str(gap))}\.? ?", "", note)
     return note.strip()
 
 
 def write_demo_headline(cluster: Cluster, seq: int, usual: Headline) -> Headline:
+    """Return the headline that introduces a demo and names the next pod, or `usual` if it has the user's scheduler."""
     with store.reading(cluster.pk, seq) as state:
         if state.settings.own_schedulers:
             return usual

@@ -27,16 +27,17 @@ from scheduler.what_if.tense import Tense
 
 
 def load_report(moment: Moment, end: RunEnd) -> "_Report | None":
-    """Return None if no change has come before the run, or the run is too long."""
+    """Return the report on the latest change at the run's `end`, or None without a change or after a very long run."""
     log = moment.line.log
     result = load_command_result(moment.cluster, log.change_rows, log.state_seq)
     return _Report(moment, end, result) if result else None
 
 
 class _Report:
-    """What there is to say of a change's result. The causes are in the board's table.
+    """Words the result of the latest change when its run has ended. The causes are left to the board's table.
 
-    `effects` is the sentence about the lines' subjects, or "". `older` counts the problems that it leaves out.
+    The *subjects* are the table's lines that the headline is about: those that are worse off, or else those that the
+    change has altered. A *group* is the rows of the result that one clause can tell of.
     """
 
     def __init__(self, moment: Moment, end: RunEnd, result: CommandResult) -> None:
@@ -51,11 +52,14 @@ class _Report:
         self._groups = group_rows(self._table)
         self._told: set[ObjectKey] = set()  # the workloads and bare pods whose trouble `effects` has
         self._hidden_failure = self._describe_hidden_failure()
-        self.effects = self._hidden_failure or self._describe_subjects()
-        self.older = count_troubles(end, self._told)
+        self.effects = self._hidden_failure or self._describe_subjects()  # a sentence, or ""
+        self.older = count_troubles(end, self._told)  # sentences about the run's problems that `effects` leaves out
 
     def _describe_hidden_failure(self) -> str:
-        """Return the forecast's heading if it fails for a reason that the run does not show."""
+        """Return the forecast's heading if it fails for a reason that the run does not show, or else "".
+
+        Beside a refused eviction, it is always "".
+        """
         outcome = self._outcome
         if outcome is None or not outcome.is_hidden or outcome.verdict != "fails" or self._moment.line.refusal:
             return ""
@@ -64,10 +68,14 @@ class _Report:
         return "" if is_shown else outcome.played_heading or outcome.heading
 
     def _describe_subjects(self) -> str:
+        """Return a sentence on what has happened to the subjects, or "". It names one, and may only count several.
+
+        Those whose problem it tells are added to `_told`.
+        """
         subjects, groups = self._subjects, self._groups
         if not subjects:
             return ""
-        if self._is_one_preemption():
+        if self._is_only_preemption():
             return self._describe_group(groups[0])
         if len(subjects) == 1:
             return self._describe_one(subjects[0])
@@ -75,26 +83,30 @@ class _Report:
         if self._is_worse:
             self._told |= {line.owner for line in subjects}
         if self._is_worse and all(map(_is_short, subjects)):
-            return self._add_lead(f"{named} {Tense.PRESENT.inflect('be', len(subjects))} short of pods.")
+            return self._qualify_cause(f"{named} {Tense.PRESENT.inflect('be', len(subjects))} short of pods.")
         if len(groups) == 1 and len(groups[0]) == len(subjects) and _share_one_fate(groups[0]):
             return self._describe_group(groups[0])
         self._told.clear()
-        return self._add_lead(f"{named} {'are worse off' if self._is_worse else 'changed'}.")
+        return self._qualify_cause(f"{named} {'are worse off' if self._is_worse else 'changed'}.")
 
-    def _is_one_preemption(self) -> bool:
-        """Return whether each subject is a victim or a preemptor."""
+    def _is_only_preemption(self) -> bool:
+        """Return whether each subject is a victim or a preemptor in the result's preemptions."""
         preemptions = [preemption for row in self._table.rows for preemption in row.preemptions]
         involved = {life.owner for preemption in preemptions for life in preemption if life}
         return all(line.owner in involved for line in self._subjects)
 
     def _describe_one(self, line: WorkloadLine) -> str:
+        """Return a sentence on the only subject: its ready replicas, its harm, its problem or its moves, or else "".
+
+        If that tells the subject's problem, the subject is added to `_told`.
+        """
         row, after = line.row, line.after
         is_moved = row and row.rank is Rank.MOVED and not row.is_short  # a shortage that remains is older
         is_hit = line.place is Place.WORSE or line.owner in self._result.updated or is_moved
         if after and _is_short(line) and (line.place is Place.WORSE or (row and row.rank is Rank.PLACED)):
             self._told.add(line.owner)
             replicas = describe_replicas(after.ready, after.desired, after.is_desired_known)
-            return self._add_lead(f"`{format_name(line.owner)}` has {replicas}.")
+            return self._qualify_cause(f"`{format_name(line.owner)}` has {replicas}.")
         if row and row.is_harmed:
             self._told |= {line.owner} if line.owner[0] == "Pod" else set()
             return self._describe_group(self._groups[0])
@@ -106,15 +118,22 @@ class _Report:
         return f"`{format_name(line.owner)}` is worse off." if line.place is Place.WORSE else ""
 
     def _describe_group(self, rows: Sequence[Row]) -> str:
-        return self._add_lead(f"{describe_rows(self._table, rows, Tense.PRESENT)}.")
+        """Return a sentence on what has happened to one group of rows, perhaps after "Since then,"."""
+        return self._qualify_cause(f"{describe_rows(self._table, rows, Tense.PRESENT)}.")
 
-    def _add_lead(self, sentence: str) -> str:
-        """Say that the change may not be the cause: the cluster had work left, and no forecast blames the change."""
+    def _qualify_cause(self, sentence: str) -> str:
+        """Return the sentence, with "Since then," before it if the change may not be the cause.
+
+        That is so if the cluster had work left before the change, and its forecast did not find all subjects harmed.
+        """
         is_caused = self._result.was_at_rest or all(line.foreseen_harm is not None for line in self._subjects)
         return sentence if is_caused else f"Since then, {sentence[0].lower()}{sentence[1:]}"
 
-    def _describe_rest(self) -> str:
-        """Return the sentence for a result without a subject. It is "" unless the forecast agrees."""
+    def _describe_without_subject(self) -> str:
+        """Return the sentence for a result without a subject, such as "No pod was affected."
+
+        It is "" if the forecast fails or has found other effects, or if the run's effects may not be the change's.
+        """
         result, outcome = self._result, self._outcome
         forecast = read_effects(self._moment.cluster, self._moment.line.log.change_rows[-1])
         has_rows = any(row.rank is not Rank.DELETED for row in result.table.rows)
@@ -128,9 +147,10 @@ class _Report:
         return f"{capitalize(clause)}." if agrees else ""
 
     def write_headline(self) -> Headline:
+        """Return the headline: the change's name, its effect, and a note with the other problems and disruptions."""
         cluster, line, result = self._moment.cluster, self._moment.line, self._result
         stuck, cycle = result.table.stuck and f"{result.table.stuck}.", result.preempting_cycle
-        effect = self.effects or stuck or self._describe_rest()
+        effect = self.effects or stuck or self._describe_without_subject()
         losses = "" if self._moment.is_on_board else self._end.losses.unreplaced  # the table has those
         broken = f"{capitalize(clause)}." if (clause := format_broken_rules(result.table.broken_rules)) else ""
         problems = join_sentences(stuck if self.effects else "", broken, self._describe_doubt(), losses, self.older)
@@ -145,9 +165,12 @@ class _Report:
         )
 
     def _count_disruptions(self) -> list[str]:
-        """Count the preemptions and the downtimes that the first sentence does not tell of."""
+        """Return sentences that count the preempted pods and the workloads that were down, beyond what `effects` says.
+
+        There are always two, and either may be "".
+        """
         rows, told = self._result.table.rows, self._groups[0] if len(self._groups) == 1 else []
-        victims = 0 if self._subjects and self._is_one_preemption() else sum(len(row.preemptions) for row in rows)
+        victims = 0 if self._subjects and self._is_only_preemption() else sum(len(row.preemptions) for row in rows)
         is_down_told = bool(told) and told[0].rank is Rank.INTERRUPTED
         down = sum(row.is_interrupted for row in rows) - (len(told) if is_down_told else 0)
         return [
@@ -156,7 +179,7 @@ class _Report:
         ]
 
     def _is_over(self, key: ObjectKey) -> bool:
-        """Return whether a node has no pod left that a drain evicts, or a workload has replaced all its pods."""
+        """Return whether a node has no pod left to drain, or a workload has replaced all its pods without harm."""
         if key[0] == "Node":
             with store.reading(self._moment.cluster.pk, self._moment.position.seq) as state:
                 return all(is_node_bound(info.pod) for info in state.cluster.pods_on(key[2]))
@@ -166,7 +189,10 @@ class _Report:
         return sum(one.pods for one in row.effects if one.fate in (Fate.REPLACED, Fate.UPDATED)) >= len(row.edited.pods)
 
     def _describe_doubt(self) -> str:
-        """Return what the forecast has found that the run does not show."""
+        """Return sentences on what the run does not show, or "".
+
+        That is a finding of the forecast, or else that no simulated controller acts on a written object.
+        """
         outcome = self._outcome
         if self._end.typeless_pool and self._is_worse:  # `older` has that doubt, with its way out
             return ""
@@ -178,11 +204,15 @@ class _Report:
 
 
 def _is_short(line: WorkloadLine) -> bool:
+    """Return whether the line is of a workload, and not a bare pod, that exists and is short of pods."""
     return is_workload(line.owner) and line.after is not None and line.after.health.is_short
 
 
 def _share_one_fate(rows: Sequence[Row]) -> bool:
-    """Return whether one clause has all that happened to these rows."""
+    """Return whether one clause can tell all that happened to these rows: all are harmed, or all have one fate.
+
+    Evicted, replaced or updated pods do not count as one fate if a workload was also scaled.
+    """
     if all(row.is_harmed for row in rows):
         return True
     fates = {effect.fate for row in rows for effect in row.effects}
@@ -191,6 +221,7 @@ def _share_one_fate(rows: Sequence[Row]) -> bool:
 
 
 def _count_subjects(lines: Sequence[WorkloadLine]) -> str:
+    """Return a phrase that counts the lines, such as "**2 workloads** and **1 bare pod**"."""
     workloads = sum(is_workload(line.owner) for line in lines)
     counts = (workloads, "workload"), (len(lines) - workloads, "bare pod" if workloads else "pod")
     return " and ".join(f"**{count(number, noun)}**" for number, noun in counts if number)

@@ -15,44 +15,60 @@ from scheduler.selectors.history import Position
 from scheduler.selectors.steps import Steps
 from scheduler.services.edits.changed_fields import ChangedField
 
-PageKind = Literal["lanes", "quiet", "admin"]  # the last is only a released name for "quiet"
-State = Literal["past", "running", "stopped", "reversal", "forecast", "end", "step", "unchanged"]
+PageKind = Literal[
+    "lanes",  # a page with the lanes, such as the board or Queue. Its line has a note below the headline
+    "quiet",  # any other page. Its line has no note
+    "admin",  # only a released name for "quiet"
+]
+State = Literal[
+    "past",  # an earlier moment is shown
+    "running",
+    "stopped",  # a run has stopped before its end, and has left a reason
+    "reversal",  # an action such as Undo has just been taken, and can be taken back
+    "forecast",  # no step has followed the latest change
+    "end",  # nothing is left to step
+    "step",  # between two steps
+    "unchanged",  # there has been neither a change nor a step
+]
 
 
 class StatusPage(NamedTuple):
-    """`address` is the page's own. Its forecast covers all edits from event `since` on."""
+    """The page that shows a status line."""
 
     kind: PageKind
-    address: str
-    since: int = 0
+    address: str  # its URL, or "" for a saved run
+    since: int = 0  # if set, its forecast covers all edits from this event on
 
     @property
     def path(self) -> str:
         return urlsplit(self.address).path
 
     def is_board(self, cluster: Cluster) -> bool:
-        """Return whether the page is the cluster's board. A saved run's line has no address."""
+        """Return whether the page is the cluster's board. A saved run, which has no address, counts as one."""
         return self.kind == "lanes" and self.path in ("", cluster.get_absolute_url())
 
 
 @dataclass(frozen=True, slots=True)
 class Headline:
-    """What a state says. Its sentences have markup, and stay apart until the template."""
+    """The words of the status line: `title` and `effect` in its first row, and `note` in the second.
+
+    They are sentences with markup.
+    """
 
     effect: str = ""  # the worst effect of a change, or else what a step did or how things stand
     note: str = ""  # the effect's cause, other problems, or what comes next
     title: str = ""  # what was done, if the effect is that of a change
     subject: ObjectKey | None = None  # the workload or bare pod that the effect is about
-    links: Mapping[str, str] = field(default_factory=dict)  # the addresses of some of the words
-    why_url: str = ""
-    note_kind: Literal["answer", "problem", "plain"] = "answer"  # a plain note gives no answer away
+    links: Mapping[str, str] = field(default_factory=dict)  # the address for each phrase that is a link
+    why_url: str = ""  # for the button "See why"
+    note_kind: Literal["answer", "problem", "plain"] = "answer"  # a problem warns; Hide answers leaves "plain"
     shows_edit: bool = False  # whether it comes with the latest edit's buttons
-    invites_pods: bool = False  # whether, in place of no note, it tells a writer how to start
+    invites_pods: bool = False  # whether, without a note, it tells a user who may write to add a pod
 
 
 @dataclass
 class StatusLine:
-    """Its sentences have markup."""
+    """All that the status line's template shows. Its sentences have markup."""
 
     PLAIN_DETAILS: ClassVar = ("Last step", "Cycle", "Now", "Run", "Undo", "Input")  # those that Hide answers leaves
 
@@ -60,38 +76,39 @@ class StatusLine:
     log: EditLog
     state: State = "step"
     sentence: str = ""  # the `title`, and then the `effect`
-    note: str = ""
-    edit_title: str = ""  # stands for a forecast while answers are hidden
+    note: str = ""  # the second row
+    edit_title: str = ""  # replaces a forecast's sentence while answers are hidden
     markers: list[Marker] = field(default_factory=list)
-    links: dict[str, str] = field(default_factory=dict)
-    details: dict[str, str] = field(default_factory=dict)  # the disclosure, by label
-    requeued: str = ""  # HTML
-    compare_url: str = ""
-    why_url: str = ""
-    skip: str = ""  # the time to the next timer
+    links: dict[str, str] = field(default_factory=dict)  # the address for each phrase that is a link
+    details: dict[str, str] = field(default_factory=dict)  # the texts of the panel that opens below the line, by label
+    requeued: str = ""  # HTML that names the Pending pods which the edit has woken
+    compare_url: str = ""  # for the button "Compare"
+    why_url: str = ""  # for the button "See why"
+    skip: str = ""  # the time to the next timer, for the button "Skip"
     timer_noun: str = ""  # that timer in one or two words
-    timer_name: str = ""
-    drawn_seq: int = 0  # the event at which the board may draw the forecast
+    timer_name: str = ""  # that timer in full
+    drawn_seq: int = 0  # the event at which the board may draw the forecast, or 0
     is_note_a_problem: bool = False
-    is_note_plain: bool = False
-    is_complete: bool = True  # whether the steps have been read
-    is_done: bool = False
-    is_at_start: bool = False
-    is_first: bool = False
-    awaits_forecast: bool = False
-    has_new_forecast: bool = False  # whether other parts of the page may not know of it
-    offers_keyed_draws: bool = False
-    shows_edit: bool = False
+    is_note_plain: bool = False  # whether Hide answers leaves the note
+    is_complete: bool = True  # False if it needs the last or the next step, and those were not read
+    is_done: bool = False  # whether Step and Run have nothing left to do
+    is_at_start: bool = False  # whether the moment is the one to which Restart goes
+    is_first: bool = False  # whether Back has nowhere to go
+    awaits_forecast: bool = False  # whether the change's forecast is yet to be computed
+    has_new_forecast: bool = False  # whether this request asked for the forecast, so the page may not know of it
+    offers_keyed_draws: bool = False  # whether it has the button "Use keyed draws"
+    shows_edit: bool = False  # whether it has the latest edit's buttons, whatever its state
     yields_to_cycle: bool = False  # only a released name
     later_edit: ListedEdit | None = None  # the latest edit, if the line is of a moment before it
     refusal: str = ""  # a sentence about an eviction that is refused
-    title: str = ""
+    title: str = ""  # this and the next two are those of the `Headline`
     effect: str = ""
     subject: ObjectKey | None = None
     fields: Sequence[tuple[str, ChangedField]] = ()  # the changed values that the title lacks, each after its object
-    invites_pods: bool = False
+    invites_pods: bool = False  # whether it tells a user who may write to add a pod, in place of a note
 
     def set_headline(self, headline: Headline) -> None:
+        """Copy the headline into the line's fields. In the state "forecast", also set `edit_title`."""
         self.title, self.effect = headline.title, headline.effect
         self.sentence = join_sentences(headline.title, headline.effect)
         self.note, self.subject, self.links = headline.note, headline.subject, dict(headline.links)
@@ -103,7 +120,7 @@ class StatusLine:
 
     @property
     def is_undo_partial(self) -> bool:
-        """Whether the last edit is not all that the headline names."""
+        """Whether the latest change is anything but the last edit alone, so that Undo must name what it takes back."""
         return self.log.change_numbers != (self.log.total,)
 
 
@@ -112,10 +129,11 @@ class Moment(NamedTuple):
 
     cluster: Cluster
     line: StatusLine
-    bar: ForecastBar | None
+    bar: ForecastBar | None  # the latest change's forecast
     position: Position
-    steps: Steps | None
+    steps: Steps | None  # the last step and the next one, if they have been read
 
     @property
     def is_on_board(self) -> bool:
+        """Whether the line is for the cluster's board, or for a saved run."""
         return self.line.page.is_board(self.cluster)

@@ -17,9 +17,13 @@ _MAX_FIELDS = 40  # rows of the details
 
 
 def name_change(cluster: Cluster, log: EditLog, is_over: Callable[[ObjectKey], bool] = lambda key: False) -> str:
-    """Return the headline's first sentence. `is_over` tells whether an object's drain or restart has finished."""
+    """Return the latest change as one sentence: its first edit, and then the second or the number of the others.
+
+    `is_over` tells whether an object's drain or restart has finished, which changes the words for that edit.
+    """
 
     def name_command(rows: Sequence[Edit]) -> str:
+        """Return the command's title, in the words for a finished one if all that it awaits is over."""
         title = load_command_title(cluster, rows)
         return title.finished if title.finished and title.awaited and all(map(is_over, title.awaited)) else title.text
 
@@ -39,14 +43,17 @@ def number_change(log: EditLog, bar: ForecastBar | None = None) -> str:
 
 
 def list_change_titles(cluster: Cluster, log: EditLog) -> str:
-    """Return a sentence for each of the change's first edits."""
+    """Return a sentence for each of the latest change's first five edits, and one that counts the others."""
     commands = group_commands(log.change_rows)
     rest = f"Made {count(len(commands) - _MAX_DETAILED, 'more edit')}." if commands[_MAX_DETAILED:] else ""
     return join_sentences(*(f"{summarize_command(cluster, rows)}." for rows in commands[:_MAX_DETAILED]), rest)
 
 
 def list_change_fields(cluster: Cluster, log: EditLog) -> list[tuple[str, ChangedField]]:
-    """Return the first changed values that the titles of the change's first edits lack."""
+    """Return the changed values that the titles of the latest change leave out, each after its object's name.
+
+    Only the first `_MAX_FIELDS` values of the first `_MAX_DETAILED` edits are listed.
+    """
     titles = (load_command_title(cluster, rows) for rows in group_commands(log.change_rows)[:_MAX_DETAILED])
     return [(make_plain(format_name(key)), field) for title in titles for key, field in title.fields][:_MAX_FIELDS]
 

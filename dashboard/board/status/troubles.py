@@ -16,19 +16,22 @@ from scheduler.what_if.tense import Tense
 
 
 class _Trouble(NamedTuple):
+    """One kind of problem at the end of a run, with the objects that have it."""
+
     keys: tuple[ObjectKey, ...]
-    noun: str
-    verbs: tuple[str, str]  # for one object, and for several
-    shown_on: Literal["both", "problems", "neither"]  # Problems and its own page, Problems alone, or neither
-    cause: str = ""
+    noun: str  # for one of the objects
+    verbs: tuple[str, str]  # such as "is Pending" and "are Pending"
+    shown_on: Literal["both", "problems", "neither"]  # Problems and the object's page, Problems alone, or neither
+    cause: str = ""  # a clause, if there is only one object
 
 
 def _inflect(verb: str, rest: str, tense: Tense = Tense.PRESENT) -> tuple[str, str]:
+    """Return the verb followed by `rest`, in the singular and in the plural."""
     return f"{tense.inflect(verb)} {rest}", f"{tense.inflect(verb, 2)} {rest}"
 
 
 def list_troubles(end: RunEnd) -> list[_Trouble]:
-    """Return the run's problems, the worst first."""
+    """Return each kind of problem that the run ends with, and the objects that have it, the worst first."""
     pending = _Trouble(end.pending, "pod", _inflect("be", "Pending"), "both")
     only_unready = not (end.pending or end.stranded) and set(end.short) <= set(end.unready)
     lacking = () if only_unready else end.short
@@ -51,7 +54,10 @@ def describe_own_trouble(end: RunEnd, owner: ObjectKey) -> str:
 
 
 def count_troubles(end: RunEnd, told: Collection[ObjectKey] = ()) -> str:
-    """Count the run's problems, each object once and without those that are `told` of. A blocked drain is named."""
+    """Return sentences that count the run's problems, each object once, without the objects already `told` of.
+
+    They also name a NodePool without instance types, a single refused object, exceeded deadlines and blocked drains.
+    """
     known, sentences = set(told), []
     for keys, noun, verbs, *_ in list_troubles(end):
         rest = [key for key in keys if key not in known]
@@ -66,6 +72,7 @@ def count_troubles(end: RunEnd, told: Collection[ObjectKey] = ()) -> str:
 
 
 def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[ObjectKey, ...]) -> str:
+    """Return a sentence on the rollouts past their progress deadlines. A single one that was `just_named` is "It"."""
     if overdue[1:]:
         return f"{count(len(overdue), 'rollout has', 'rollouts have')} exceeded their progress deadlines."
     subject = "It" if overdue == just_named else f"`{format_name(overdue[0])}`"
@@ -75,7 +82,11 @@ def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[Object
 def write_problem_headline(
     page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey] = frozenset()
 ) -> Headline:
-    """Return the worst problem that the page does not show, unless its objects are `told` of, and link to why."""
+    """Return a headline with the worst of the `troubles` that the page does not show, and a link to its cause.
+
+    A trouble is skipped if all its objects were already `told` of. Exceeded deadlines follow it. Blocked drains come
+    last, even without a trouble, except on Problems.
+    """
     problems_url = reverse("problems", args=(cluster.name,))
     drains = "" if page.path == problems_url else end.drains
     why_url = problems_url if drains else ""
@@ -99,5 +110,6 @@ def write_problem_headline(
 
 
 def describe_typeless_pool(end: RunEnd) -> str:
+    """Return sentences on the NodePool that has no known instance type and on where to supply some, or ""."""
     pool = end.typeless_pool
     return pool and f"NodePool `{pool}` allows no known instance type. {SUPPLY_TYPES} on Profiles."

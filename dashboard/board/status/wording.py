@@ -23,6 +23,10 @@ from scheduler.selectors.steps import Outlook, format_wait
 
 
 def choose_headline(moment: Moment) -> Headline:
+    """Return the headline for the line's state, or for its refused eviction if it has one.
+
+    A tie that an edit has just decided can replace it, and so does the last cycle on a live mirror's board.
+    """
     if moment.line.refusal:
         return _describe_refusal(moment)
     headline = _DESCRIBERS[moment.line.state](moment)
@@ -44,6 +48,7 @@ def choose_saved_headline(moment: Moment) -> Headline:
 
 
 def _describe_refusal(moment: Moment) -> Headline:
+    """Return the headline of a refused eviction. At a run's end, it adds the change's effects or other problems."""
     cluster, line, _, _, steps = moment
     if line.state != "end" or steps is None or steps.outlook.end is None:
         return Headline(line.refusal)
@@ -55,6 +60,11 @@ def _describe_refusal(moment: Moment) -> Headline:
 
 
 def _describe_past(moment: Moment) -> Headline:
+    """Return the headline of a past moment, which tells of its step or edit.
+
+    An action that can be taken back, such as Undo, becomes the note, or the headline on a page without one. Otherwise,
+    the note has the outcome of an unplayed change that needs a warning.
+    """
     line, log = moment.line, moment.line.log
     headline = _describe_recorded_step(moment)
     if log.reversal and line.page.kind == "lanes":  # above a picture, the sentence stays about that
@@ -68,7 +78,7 @@ def _describe_past(moment: Moment) -> Headline:
 
 
 def _has_warning(moment: Moment) -> bool:
-    """Return whether the latest change has a marker, or an outcome that is in doubt."""
+    """Return whether a past line has a marker besides "Past", or the latest change's verdict is "unknown"."""
     if moment.line.markers != [PAST]:
         return True
     outcome = read_latest_result(moment.cluster, moment.line.log).outcome
@@ -76,11 +86,16 @@ def _has_warning(moment: Moment) -> bool:
 
 
 def _describe_stopped(moment: Moment) -> Headline:
+    """Return the headline of a run that has stopped: the reason, with the next step as its note."""
     return replace(_describe_position(moment), effect=moment.line.details["Run"])
 
 
 def _describe_reversal(moment: Moment) -> Headline:
-    """What stands of earlier edits is the note, so that it is not taken for the effect of Undo."""
+    """Return the headline after an action that can be taken back, such as Undo: what that action did.
+
+    The note has the forecast of the edits that remain, or else the run's end or the next step. It is kept apart so that
+    it is not taken for the action's effect.
+    """
     cluster, line, bar, _, steps = moment
     log = line.log
     assert log.reversal is not None
@@ -92,6 +107,10 @@ def _describe_reversal(moment: Moment) -> Headline:
 
 
 def write_forecast_headline(moment: Moment) -> Headline:
+    """Return the headline of the latest change's forecast: the change as its title, and the forecast's heading.
+
+    The note has the reason, and the next step or the run's worst problem. The comparison's page gets only the title.
+    """
     cluster, line, bar, _, steps = moment
     assert bar is not None
     has_earlier_edits = bar.edits[0].first_seq < line.log.latest_change.first_seq
@@ -108,7 +127,10 @@ def write_forecast_headline(moment: Moment) -> Headline:
 
 
 def _describe_position(moment: Moment) -> Headline:
-    """Say what the last step did, and what the next one will do."""
+    """Return a headline with what the last step did, and as its note what the next one will do.
+
+    At the start, it counts the queue instead, or introduces a demo. Without the moment's `steps`, it is empty.
+    """
     cluster, line, _, position, steps = moment
     if steps is None:
         return Headline()
@@ -135,7 +157,10 @@ _DESCRIBERS: dict[State, Callable[[Moment], Headline]] = {
 
 
 def _describe_recorded_step(moment: Moment) -> Headline:
-    """In a record, an edit is a step too."""
+    """Return the headline of a moment in the past or in a saved run, as `_describe_position` does.
+
+    There an edit counts as a step: just after one, the headline names that edit and counts the queue.
+    """
     cluster, line, _, position, steps = moment
     if steps and steps.cycle is None and line.log.last and not line.log.is_stepped:
         title = name_last_edit(cluster, line.log)
@@ -144,6 +169,7 @@ def _describe_recorded_step(moment: Moment) -> Headline:
 
 
 def _describe_queue(cluster: Cluster, position: Position) -> str:
+    """Return a sentence that counts the queued pods, or else says what the input lacks or that the queue is empty."""
     with store.reading(cluster.pk, position.seq) as state:
         if queued := len(state.queue):
             return f"{count(queued, 'pod is', 'pods are')} in the queue."
@@ -151,6 +177,7 @@ def _describe_queue(cluster: Cluster, position: Position) -> str:
 
 
 def _describe_next(outlook: Outlook) -> str:
+    """Return a sentence such as "Next, in 5s: ...", or "" if the run has ended or the next step is unknown."""
     if outlook.end or not outlook.is_known:
         return ""
     lead = f"Next, in {format_wait(outlook.wait_us)}" if outlook.wait_us else "Next"
