@@ -17,7 +17,10 @@ from scheduler.what_if.forecast.table import get_table
 def present_stage_forecast(
     pair: RunPair, state: Simulation, resources: Resources, colours: RunColours | None = None
 ) -> StageForecast:
-    """Return the pods and nodes that would come and go. `state` is the present, and `colours` are its run's."""
+    """Return the pods and nodes that would come and go in a forecast's `pair` of runs.
+
+    `state` is the present, and `colours` are those of its run.
+    """
     colours = assign_subset_colours(state) if colours is None else colours
     ends, marks = get_table(pair).ends, mark_pods(pair, state)
     present = [node.name for node in list_nodes(state)]
@@ -26,6 +29,7 @@ def present_stage_forecast(
     old_versions = find_old_versions(final)
 
     def present_arrival(pod: OwnedPod) -> BarPod:
+        """Return the brick of a pod that would arrive, as it is at the forecast's end."""
         subset = get_subset_name(pod.info.pod)
         return {
             **present_pod(pod.info, resources, colours.get_colour(pod.owner, subset)),
@@ -37,6 +41,7 @@ def present_stage_forecast(
         }
 
     def present_marks(marked: NodeMarks) -> NodeForecast:
+        """Return the bricks of the pods that would arrive on one node, and the keys of those that would leave."""
         departures = [pod.info.key for pod in marked.departures]
         return {"arrivals": list(map(present_arrival, marked.arrivals)), "departures": departures}
 

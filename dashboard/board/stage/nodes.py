@@ -36,6 +36,8 @@ _nodes: LRUCache[tuple[object, ...], NodeRow] = LRUCache(512)  # the rows of som
 
 
 def load_stage_rows(cluster: Cluster, seq: int, start: RunStart) -> StageRows:
+    """Return a small cluster's rows at event `seq`, with each node's labels, taints and pods, cached."""
+
     def read_rows() -> StageRows:
         with store.reading(cluster.pk, seq) as state:
             return _present_rows(cluster, state, start)
@@ -44,6 +46,10 @@ def load_stage_rows(cluster: Cluster, seq: int, start: RunStart) -> StageRows:
 
 
 def _present_rows(cluster: Cluster, state: Simulation, start: RunStart) -> StageRows:
+    """Return a row for each node that has joined, with the title and the unused claims.
+
+    The imported nodes come first, by zone and name, and then those that were added.
+    """
     drawn = read_board_nodes(cluster.pk, state, start.resources[0], has_bricks=True)
     joined = [node for node in drawn if not node.joins_us]
     nodes = [node for node in joined if node.name in start.imported_nodes]
@@ -75,14 +81,20 @@ def _present_rows(cluster: Cluster, state: Simulation, start: RunStart) -> Stage
 
 
 def _choose_labels(state: Simulation, read_keys: list[str], start: RunStart) -> list[str]:
-    """Return the keys that the latest change has edited, and then those that a rule reads and that tell nodes apart."""
+    """Return the keys of the node labels to show: first those that the latest change has edited.
+
+    Then come those of `read_keys`, which rules read, that differ between nodes. The hostname is not one of those.
+    """
     labels = [node.labels for node in list_nodes(state)] if read_keys else []
     telling = [key for key in read_keys if key != HOSTNAME and len({own.get(key) for own in labels}) > 1]
     return sorted(start.edited_labels) + sorted(set(telling) - start.edited_labels)
 
 
 def _describe_devices(info: NodeInfo, resources: list[str], gpu_name: str) -> list[str]:
-    """The node's facts have its GPUs already."""
+    """Return a text for each of these resources that the node offers, with how much of it is free.
+
+    The resource `gpu_name` is left out, because the node's facts have it already.
+    """
     offered, texts = node_allocatable(info.node or Node()), []
     for name in resources:
         if offered.get(name) and shorten_key(name) != gpu_name:
@@ -92,10 +104,12 @@ def _describe_devices(info: NodeInfo, resources: list[str], gpu_name: str) -> li
 
 
 def _describe_volumes(names: list[str]) -> list[str]:
+    """Return a text for each of a node's local volumes, or one that counts them if there are more than two."""
     return [count(len(names), "local volume")] if names[_MAX_VOLUMES:] else [f"volume {name}" for name in names]
 
 
 def _present_node(info: NodeInfo, drawn: PictureNode, start: RunStart, colours: RunColours) -> NodeRow:
+    """Return a node's row, without its labels and short name. Its bar has the new pods last, and large ones first."""
     gpus = [describe_gpus(drawn.gpus, drawn.gpu_name)] if drawn.gpus.allocatable else []
     bricks = {brick.key: brick for brick in drawn.bricks or ()}
     pods = [_present_brick(pod, bricks[pod.key], start, colours.get_pod_colour(pod.pod)) for pod in info.pods]
@@ -111,6 +125,7 @@ def _present_node(info: NodeInfo, drawn: PictureNode, start: RunStart, colours: 
 
 
 def _present_brick(info: PodInfo, brick: Brick, start: RunStart, colour: int) -> BarPod:
+    """Return a pod's brick in its node's bar. It `is_new` if the `start` has earlier pods, and it is not among them."""
     return {
         **present_pod(info, start.resources, colour),
         "workload": brick.workload,

@@ -28,9 +28,10 @@ def load_nodes_now(
     resources: Resources,
     replaced: Container[ObjectKey] = (),
 ) -> NodesNow:
-    """Return what has happened on the rows' nodes between two events.
+    """Return the pods that have come to and left the nodes between events `after` and `seq`, and the free room.
 
-    The `replaced` workloads have a new pod for each one that has left.
+    The arrivals and the free room are read from `rows`. The `replaced` workloads have a new pod for each one that has
+    left.
     """
     run = find_run(cluster, seq)
     refused = read_run_refusals(cluster, run.ranges)
@@ -53,7 +54,7 @@ def load_nodes_now(
 
 
 def explain_absences(cluster: Cluster, seq: int, subject: ObjectKey | None) -> dict[str, str]:
-    """If the headline is about a DaemonSet, return why it leaves out each node that it does."""
+    """Return, by node, why the DaemonSet `subject` skips that node, or {} if the subject is no DaemonSet."""
     if subject is None or not is_daemon_set(subject):
         return {}
     with store.reading(cluster.pk, seq) as state:
@@ -65,6 +66,11 @@ def explain_absences(cluster: Cluster, seq: int, subject: ObjectKey | None) -> d
 
 
 def _explain_exit(left: PodExit, refused: RefusedEvictions | None, *, is_replaced: bool) -> str:
+    """Return a phrase on why a pod left its node, such as "replaced in a rollout" or "evicted: ...".
+
+    `refused` has the evictions that were refused to a client. `is_replaced` says that the workload has a new pod for
+    each one that has left.
+    """
     if left.is_rolled_out:
         return "replaced in a rollout" if is_replaced else "deleted for a rollout"
     if left.stretch.ending != "evicted":

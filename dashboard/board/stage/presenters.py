@@ -45,19 +45,21 @@ from scheduler.what_if.forecast.table import get_table
 
 
 class _Explanation(NamedTuple):
-    """At most one of the first three is set. Without a cycle or a reconcile, the stage has the nodes now."""
+    """What the stage shows beside the nodes: a cycle, a preview or a reconcile. With none, it shows the nodes now."""
 
     cycle: PresentedCycle | None = None
-    preview: RowsView | None = None
+    preview: RowsView | None = None  # the filters' verdicts on a waiting pod, as they would be now
     reconcile: StageReconcile | None = None
-    is_earlier: bool = False
-    is_stale: bool = False
-    preview_verdicts: object = None
-    waiting: WaitingPod | None = None
-    has_only_left: bool = False
+    is_earlier: bool = False  # whether the cycle or reconcile is not the last step
+    is_stale: bool = False  # whether a node or its pods have changed since the cycle
+    preview_verdicts: object = None  # the preview in the form that the picture needs
+    waiting: WaitingPod | None = None  # the pod of the preview
+    has_only_left: bool = False  # whether the cycle is stale only because its workload's old pods have left
 
 
 class StagePresenter:
+    """Builds the stage of one frame. A *decision* is a cycle or a UnitedDeployment's reconcile."""
+
     def __init__(
         self,
         cluster: Cluster,
@@ -67,7 +69,7 @@ class StagePresenter:
         is_saved_run: bool = False,
         change: LatestChange | None = None,
     ) -> None:
-        """Pass the latest `change` if it is at hand."""
+        """Prepare the stage at the snapshot's event. Pass the latest `change` if it is at hand, or it is looked up."""
         self.cluster, self._view, self._snapshot, self.seq = cluster, view, snapshot, snapshot.seq
         self._is_saved_run = is_saved_run
         self._change = change or find_latest_change(cluster, snapshot.seq)
@@ -76,7 +78,10 @@ class StagePresenter:
 
     @cached_property
     def rows_start(self) -> RunStart | None:
-        """None if the cluster gets the picture. A cycle has no row for each of more than `MAX_UNGROUPED` nodes."""
+        """What the rows keep during this run, or None if the cluster is too large for rows and gets the picture.
+
+        The size at the run's start decides, but a cycle cannot have a row for each of more than `MAX_UNGROUPED` nodes.
+        """
         if self._snapshot.node_count > MAX_UNGROUPED:
             return None
         with reveal_values():  # it reads no sensitive value
@@ -91,14 +96,20 @@ class StagePresenter:
 
     @property
     def has_rows(self) -> bool:
+        """Whether the cluster is drawn as rows, and not as the picture."""
         return self.rows_start is not None
 
     @property
     def explains_pod(self) -> bool:
+        """Whether the stage shows a cycle or a preview for the pod that the user has selected."""
         return self._pod_explanation is not None
 
     def explain(self, forecast: RunPair | None, lines: WorkloadLines) -> Any:
-        """Return the frame's `stage`, `cycle`, `preview`, `reconcile` and `verdicts`."""
+        """Return a dict with the frame's `stage`, `cycle`, `preview`, `reconcile` and `verdicts`.
+
+        They explain the selected pod, or else a refused eviction or the `forecast`, or else the moment. The subjects of
+        the table's `lines` decide what explains a moment at rest.
+        """
         subject = lines.subjects[0] if len(lines.subjects) == 1 else None
         refusal = None if self.explains_pod else self._explain_refusal()
         shown = self._pod_explanation or (_Explanation() if forecast or refusal else self._explain_moment(lines))
@@ -141,23 +152,27 @@ class StagePresenter:
         }
 
     def _present_forecast(self, pair: RunPair, start: RunStart) -> StageForecast:
+        """Return the pods and nodes that would come and go in the forecast's `pair` of runs."""
         with store.reading(self.cluster.pk, self.seq) as state:
             return present_stage_forecast(pair, state, start.resources, load_run_colours(self.cluster.pk, self.seq))
 
     @cached_property
     def _pod_explanation(self) -> _Explanation | None:
-        """A waiting pod is explained while it is selected, and a placed one until the next step."""
+        """The selected pod's last cycle, or a preview if it waits. None if no pod is selected, or during a run.
+
+        A waiting pod is explained while it is selected, and a placed one only until the next step.
+        """
         key, latest = self._view.pod, self._snapshot.cycle
         if not key or self._is_running:
             return None
         if latest and latest["pod"] == key and self._snapshot.step_rows is None:
-            return self._show_cycle(latest["number"])
+            return self._explain_cycle(latest["number"])
         with reveal_values(), store.reading(self.cluster.pk, self.seq) as state:
             queued = state.queued(key)
         place = queued.place if queued and queued.place != IN_FLIGHT else None
         if place is None and self._view.pod_seq != self.seq and not hasattr(self.cluster, "mirror"):
             return None
-        last = self._show_cycle(find_pod_cycle(self.cluster, self.seq, key))
+        last = self._explain_cycle(find_pod_cycle(self.cluster, self.seq, key))
         if place is None or self._view.hides_answers:
             return last
         if self.has_rows and place == UNSCHEDULABLE and last and last.cycle:
@@ -167,6 +182,7 @@ class StagePresenter:
         return self._preview_pod(key) or last
 
     def _preview_pod(self, key: str) -> _Explanation | None:
+        """Return the filters' present verdicts on a pod, or None if it is not queued or a filter has an error."""
         with store.reading(self.cluster.pk, self.seq) as state:
             attempt = preview_attempt(state, key)
             queued = state.queued(key)
@@ -178,7 +194,10 @@ class StagePresenter:
             return _Explanation(preview=rows, preview_verdicts=verdicts, waiting=waiting)
 
     def _explain_refusal(self) -> StageRefusal | None:
-        """Several budgets refuse whatever they allow, so there is no sum to show."""
+        """Return the status of the budget that has refused an eviction, if the board has rows and is at rest, or None.
+
+        It is also None if several budgets cover the pods: the eviction then fails whatever they allow.
+        """
         if not self.has_rows or not self._snapshot.is_at_rest or self._is_running:
             return None
         refusal = find_refusal(self.cluster, self.seq)
@@ -186,17 +205,21 @@ class StagePresenter:
             return None
         refused = read_refused_evictions(self.cluster)
         follows_last_step = refused is not None and refused.first_seq == self.seq
-        if not follows_last_step and not self._rests():
+        if not follows_last_step and not self._shows_rest():
             return None
         with reveal_values(), store.reading(self.cluster.pk, self.seq) as state:  # it reads no sensitive value
             return present_refusal(state, refusal)
 
     def _explain_moment(self, lines: WorkloadLines) -> _Explanation:
-        """Return the step's own decision, or else what explains the only subject of the headline."""
+        """Return what the stage explains if there is no selected pod, refusal or forecast. It may be empty.
+
+        That is the open cycle, or else the last step's decision. During a run or a replay, and on a mirror, it is the
+        latest decision. Otherwise it is what explains the headline's subject, if there is exactly one.
+        """
         snapshot, latest = self._snapshot, self._snapshot.cycle
         if latest and latest["outcome"] == "open":
             return _Explanation(snapshot.presented_cycle, is_earlier=snapshot.step_rows is not None)
-        if not self._rests() and (own := self._explain_step()):
+        if not self._shows_rest() and (own := self._explain_step()):
             return own
         is_mirror = hasattr(self.cluster, "mirror") and not self._view.at
         if self._is_running or self._view.is_playing or is_mirror:
@@ -206,6 +229,7 @@ class StagePresenter:
         return self._explain_subject(lines) if len(lines.subjects) == 1 else _Explanation()
 
     def _explain_step(self) -> _Explanation | None:
+        """Return the last step's cycle, or its reconcile of a UnitedDeployment, or None if it has neither."""
         if self._snapshot.step_rows is None:
             return _Explanation(self._snapshot.presented_cycle)
         if not self._snapshot.has_uniteddeployments:
@@ -214,9 +238,12 @@ class StagePresenter:
         return _Explanation(reconcile=reconcile) if reconcile else None
 
     def _explain_latest_decision(self) -> _Explanation:
-        """During a run, other steps keep it in view, because a table between two cycles would flicker."""
+        """Return the latest cycle or reconcile since the latest change, or an empty explanation.
+
+        During a run, it stays in view through other steps, because the stage would otherwise flicker between cycles.
+        """
         recent, cycle_seq = read_recent_run(self.cluster, self._since, self.seq, (), ""), self._get_cycle_seq()
-        if split := self._show_reconcile([one for one in recent.reconciles if one.seq > cycle_seq]):
+        if split := self._explain_first_reconcile([one for one in recent.reconciles if one.seq > cycle_seq]):
             return split
         if not cycle_seq:
             return _Explanation()
@@ -224,7 +251,11 @@ class StagePresenter:
         return _Explanation(self._snapshot.presented_cycle, is_earlier=True, is_stale=is_stale)
 
     def _explain_subject(self, lines: WorkloadLines) -> _Explanation:
-        """Return why its pod waits, or else its split, or else its last cycle if that still holds."""
+        """Return what explains the headline's only subject, or an empty explanation.
+
+        That is why its pod waits, or else its latest reconcile, or else its last cycle if that still holds. Only the
+        first is shown if the subject is worse off, or the run has evicted or preempted a pod.
+        """
         (line,), latest = lines.subjects, self._snapshot.cycle
         cycle_pod, cycle_seq = latest["pod"] if latest else "", self._get_cycle_seq()
         pending = [pod.key for pod in line.after.pending] if line.after else []
@@ -238,7 +269,7 @@ class StagePresenter:
             return preview
         if recent.has_harm or line.place is Place.WORSE:
             return _Explanation()
-        if split := self._show_reconcile([one for one in recent.reconciles if one.key == line.owner]):
+        if split := self._explain_first_reconcile([one for one in recent.reconciles if one.key == line.owner]):
             return split
         if not is_own or is_daemon_set(line.owner):
             return _Explanation()
@@ -249,7 +280,11 @@ class StagePresenter:
         return _Explanation()
 
     def _explains_wait(self, line: WorkloadLine, pod: str, recent: RecentRun) -> bool:
-        """Return whether to show the pod's verdicts. A large dump opens with its bricks at their full size instead."""
+        """Return whether to preview the verdicts of the subject's Pending `pod`, which must be queued and not gated.
+
+        It must have failed an attempt, or its line be troubled. Hide answers prevents it. So does the picture before
+        the first step, so that a large cluster opens with its bricks at their full size.
+        """
         if not pod or self._view.hides_answers or not (self.has_rows or self._change.has_steps):
             return False
         if pod not in recent.failed and line.place is not Place.TROUBLED:
@@ -259,7 +294,10 @@ class StagePresenter:
             return queued is not None and not queued.is_gated  # no filter runs for a gated pod
 
     def _ends_change_of_rules(self, lines: WorkloadLines, cycle_seq: int) -> bool:
-        """Return whether the subject has new rules, and only its old pods have left since its last cycle."""
+        """Return whether the change gave the subject new rules, and since the cycle only its own pods were deleted.
+
+        That cycle ended at `cycle_seq`, and must follow the change. Without rows, the result is False.
+        """
         owner = lines.subjects[0].owner
         if not self.has_rows or owner not in lines.earlier_families or self._change.last_seq > cycle_seq:
             return False
@@ -270,21 +308,26 @@ class StagePresenter:
         return have_only_own_pods_left(self.cluster, cycle_seq, self.seq, owner)
 
     def _get_cycle_seq(self) -> int:
-        """Return the last event of the latest cycle, or 0 if that came before the latest change."""
+        """Return the last event of the latest cycle, or 0 if that cycle is open or came before the latest change."""
         seq = self._snapshot.cycle["finished_seq"] or 0 if self._snapshot.cycle else 0
         return seq if seq > self._since else 0
 
     def _is_stale(self, cycle_seq: int, recent: RecentRun) -> bool:
+        """Return whether a node or its pods have changed, or an edit was made, since the cycle ended at `cycle_seq`."""
         return max(recent.changed_seq, self._change.last_seq) > cycle_seq
 
-    def _show_reconcile(self, reconciles: Sequence[Reconcile]) -> _Explanation | None:
+    def _explain_first_reconcile(self, reconciles: Sequence[Reconcile]) -> _Explanation | None:
+        """Return the explanation of the first of these reconciles that failed or changed something, or None."""
         for one in reconciles:
             if shown := load_earlier_reconcile(self.cluster, one, self.seq, is_saved_run=self._is_saved_run):
                 return _Explanation(reconcile=shown, is_earlier=shown["seq"] != self.seq)
         return None
 
-    def _rests(self) -> bool:
-        """A cycle that the user has stepped or gone to is shown, even if the run ends with it."""
+    def _shows_rest(self) -> bool:
+        """Return whether the board is at rest, and is to show that instead of its last step.
+
+        A cycle that the user has stepped or gone to is still shown, even if the run ends with it. A mirror never rests.
+        """
         snapshot = self._snapshot
         if not snapshot.is_at_rest or self._is_running or hasattr(self.cluster, "mirror"):
             return False
@@ -296,7 +339,8 @@ class StagePresenter:
             return True
         return not is_stepped_by_user(self.cluster, snapshot.cycle["finished_seq"] or 0)
 
-    def _show_cycle(self, number: int | None) -> _Explanation | None:
+    def _explain_cycle(self, number: int | None) -> _Explanation | None:
+        """Return the explanation of the cycle with this number, or None if there is none or it cannot be recomputed."""
         snapshot = self._snapshot
         if snapshot.cycle and snapshot.cycle["number"] == number:
             return _Explanation(snapshot.presented_cycle, is_earlier=snapshot.step_rows is not None)

@@ -15,15 +15,17 @@ _MAX_RECONCILES = 8  # the last ones may be of other UnitedDeployments
 
 
 class RecentRun(NamedTuple):
-    changed_seq: int  # the last event that changed a node or its pods
+    """What has happened in a run since an event, usually the one before the latest change."""
+
+    changed_seq: int  # the last event of the whole run that changed a node or its pods
     has_harm: bool  # whether a pod was evicted or preempted
-    reconciles: Sequence[Reconcile]  # the latest first
+    reconciles: Sequence[Reconcile]  # the last few of UnitedDeployments, the latest first
     failed: Sequence[str]  # those of the given pods that have failed an attempt
     cycle_owner: ObjectKey | None  # the top-level owner of the last cycle's pod
 
 
 def have_only_own_pods_left(cluster: Cluster, after: int, seq: int, owner: ObjectKey) -> bool:
-    """Return whether all that has happened between two events is that the owner has deleted pods of its own."""
+    """Return whether pods of the owner were deleted between events `after` and `seq`, and nothing else happened."""
     run = find_run(cluster, seq)
     with reading_run_list(cluster, run) as run_list:
         listed = run_list.facts.listed
@@ -32,6 +34,11 @@ def have_only_own_pods_left(cluster: Cluster, after: int, seq: int, owner: Objec
 
 
 def read_recent_run(cluster: Cluster, after: int, seq: int, queued: Sequence[str], cycle_pod: str) -> RecentRun:
+    """Return what has happened between events `after` and `seq`.
+
+    `queued` has the keys of the pods to check for a failed attempt. `cycle_pod` is the key of the last cycle's pod, or
+    "".
+    """
     run = find_run(cluster, seq)
     with reading_run_list(cluster, run) as run_list:
         facts, lives = run_list.facts, run_list.lives

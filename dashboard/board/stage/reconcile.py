@@ -43,18 +43,15 @@ _MAX_SQUARES = 8  # pods that fit on one line of a card; more are counted
 
 
 class StageReconcile(TypedDict):
-    """`seq` and `at_us` are the end of its step, and `path` is its page, below the cluster's address.
-
-    `nodes` has the nodes of each subset in `html`, in that order. They are left out in a large cluster.
-    """
+    """A reconcile as the stage shows it."""
 
     heading: str
-    about: str
-    seq: int
-    at_us: int
-    path: str
+    about: str  # such as "reconcile 3"
+    seq: int  # the last event of its step
+    at_us: int  # the time of that event
+    path: str  # of its page, below the cluster's address
     html: str
-    nodes: list[list[str]]
+    nodes: list[list[str]]  # of each subset in `html`, in that order; they are empty in a large cluster
 
 
 def load_step_reconcile(cluster: Cluster, seq: int, *, is_saved_run: bool = False) -> StageReconcile | None:
@@ -71,7 +68,10 @@ def load_step_reconcile(cluster: Cluster, seq: int, *, is_saved_run: bool = Fals
 def load_earlier_reconcile(
     cluster: Cluster, reconcile: Reconcile, seq: int, *, is_saved_run: bool = False
 ) -> StageReconcile | None:
-    """Return a reconcile with the pods and nodes of event `seq`, or None if it neither failed nor changed anything."""
+    """Return a reconcile as the stage shows it, with the pods and nodes of event `seq`.
+
+    Return None if it neither failed nor changed anything, or cannot be recomputed.
+    """
     step = History(cluster, Position(reconcile.began_seq)).find_next_step()
     end_seq = min(step.end.seq, seq) if step else seq
     return _present_reconcile(cluster, reconcile.key, reconcile.began_seq, end_seq, seq, is_saved_run=is_saved_run)
@@ -93,7 +93,11 @@ def _list_visible_reconciles(events: Iterable[Event]) -> Iterator[tuple[ObjectKe
 def _present_reconcile(
     cluster: Cluster, key: ObjectKey, began_seq: int, end_seq: int, shown_seq: int, *, is_saved_run: bool
 ) -> StageReconcile | None:
-    """Return None if it neither failed nor changed anything."""
+    """Recompute the reconcile of the UnitedDeployment `key` that began at `began_seq`, and return it for the stage.
+
+    Its step ends at `end_seq`, and the pods and nodes are those of `shown_seq`. Return None if it neither failed nor
+    changed anything, or cannot be recomputed.
+    """
     recomputed = recompute_reconcile(cluster, key, began_seq)
     if recomputed is None:
         return None
@@ -132,6 +136,10 @@ def _present_reconcile(
 
 
 def _build_subset_rows(ud: UnitedDeployment, result: ReconcileResult, palette: SubsetPalette) -> list[dict[str, Any]]:
+    """Return the subsets' rows as on the UnitedDeployment's page, with `is_changed` if the reconcile changes them.
+
+    Their `partition` is 0 if the subsets' workloads do not heed one.
+    """
     reasons = summarize_allocation(ud, result.allocation, result.existing, result.detected) if result.allocation else {}
     rows = build_rows(ud, result, result.status, DesiredSpec({}, {}), RolloutPreview(), reasons, (), palette=palette)
     written = {call.subset for call in result.creates} | {call.subset for call in result.deletes}
@@ -144,13 +152,17 @@ def _build_subset_rows(ud: UnitedDeployment, result: ReconcileResult, palette: S
 
 
 def _select_subsets(rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Keep the order of the topology. Of too many, keep those that fail or change."""
+    """Return at most `_MAX_SUBSETS` rows in their given order, preferring those that fail, then those that change."""
     telling = sorted(rows, key=lambda row: (not row["fails"], not row["is_changed"]))
     names = {row["name"] for row in telling[:_MAX_SUBSETS]}
     return [row for row in rows if row["name"] in names]
 
 
 def _add_pods_and_nodes(rows: list[dict[str, Any]], state: Simulation, key: ObjectKey, *, shows_future: bool) -> None:
+    """Add to each subset's row its pods' `states`, a square for each if they are few, and its `nodes`.
+
+    With `shows_future`, the pods that are yet to be created count too. `nodes` is None in a large cluster.
+    """
     composite = find_composite(state, key)
     subsets = {subset.name: subset for subset in composite.subsets} if composite else {}
     existing = existing_subsets(state, key, owners_of(state, key[1])) if composite else ()
@@ -165,7 +177,10 @@ def _add_pods_and_nodes(rows: list[dict[str, Any]], state: Simulation, key: Obje
 
 
 def _match_nodes(subset: SubsetSummary, nodes: Iterable[Node]) -> list[str] | None:
-    """Return the nodes that its workload's template selects, which includes its patch, or None if it has none."""
+    """Return the names of the nodes that the pod template of the subset's workload selects, or None without one.
+
+    That template includes the subset's patch. Only its node selector and required node affinity count.
+    """
     if subset.workload is None:
         return None
     pod = read_field(subset.workload.pod_template, Pod, Pod())

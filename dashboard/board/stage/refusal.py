@@ -20,7 +20,10 @@ _NAME_LETTERS = 16  # so many fit the column on a laptop
 
 
 def present_refusal(state: Simulation, refusal: Refusal) -> StageRefusal:
-    """The refusal must be that of one budget."""
+    """Return the status of the budget that refused an eviction, and the pods that it covers.
+
+    The refusal must be that of exactly one budget.
+    """
     (budget,) = refusal.budgets
     index = PodIndex(state)
     status, refused = get_current_status(state, budget, index), {pod.key for pod in refusal.pods}
@@ -48,12 +51,13 @@ def present_refusal(state: Simulation, refusal: Refusal) -> StageRefusal:
         "needed": needed,
         "rule": _describe_rule(budget, status),
         "allowed": status.disruptions_allowed,
-        "note": _describe_exception(state, budget, status),
+        "note": _explain_odd_status(state, budget, status),
         "pods": pods,
     }
 
 
 def _describe_problem(state: Simulation, pod: Pod) -> str:
+    """Return "" if a budget counts the pod as Ready, or else its status, with "not Ready" in place of "Running"."""
     if is_ready(state, pod):
         return ""
     status = format_status(pod)
@@ -61,6 +65,7 @@ def _describe_problem(state: Simulation, pod: Pod) -> str:
 
 
 def _explain_refusal(ready: int | None, needed: int | None, *, is_pod_ready: bool) -> str:
+    """Return a clause on why a pod's eviction was refused, from the budget's numbers of Ready and needed pods."""
     if ready is not None and needed is not None:
         if ready < needed:
             return "too few are Ready"
@@ -70,6 +75,7 @@ def _explain_refusal(ready: int | None, needed: int | None, *, is_pod_ready: boo
 
 
 def _describe_rule(budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> str:
+    """Return the budget's limit, such as "maxUnavailable 1 of 3". An integer minAvailable comes without its number."""
     spec, total = budget.spec, f" of {status.expected_pods}" if status.expected_pods else ""
     if spec.max_unavailable is not None:
         return f"maxUnavailable {spec.max_unavailable}{total}"
@@ -78,8 +84,8 @@ def _describe_rule(budget: PodDisruptionBudget, status: PodDisruptionBudgetStatu
     return "no limit is set" if spec.min_available is None else "minAvailable"
 
 
-def _describe_exception(state: Simulation, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> str:
-    """Say why the result may not follow from the pods, or return ""."""
+def _explain_odd_status(state: Simulation, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> str:
+    """Return why the budget's status may not follow from its pods, such as "as imported", or ""."""
     if status is budget.status and has_supplied_status(budget):
         return "as imported"
     if kind := find_unscalable_kind(state, budget):

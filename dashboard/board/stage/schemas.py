@@ -9,7 +9,7 @@ from dashboard.cycles.schemas import PodNeed
 class StageWorkload(TypedDict):
     key: str  # KIND/NAMESPACE/NAME
     requests: str  # of each pod
-    rules: str
+    rules: str  # its scheduling rules, in words
     figure: str  # ready and desired replicas
     is_short: bool
 
@@ -28,11 +28,15 @@ class Difference(TypedDict):
 
 
 class NodeForecast(TypedDict):
+    """The pods that would come to one node, and those that would leave it."""
+
     arrivals: list[BarPod]
     departures: list[str]  # keys of present pods
 
 
 class StageForecast(TypedDict):
+    """What the latest change would do to a small cluster's nodes."""
+
     differences: NotRequired[list[Difference]]  # not in a lean frame
     nodes: dict[str, NodeForecast]
     added_nodes: list[str]
@@ -40,6 +44,8 @@ class StageForecast(TypedDict):
 
 
 class CoveredPod(TypedDict):
+    """A pod that the budget of a `StageRefusal` selects."""
+
     key: str
     name: str  # shortened
     node: str
@@ -52,12 +58,12 @@ class StageRefusal(TypedDict):
 
     heading: str
     budget: str
-    selection: str
-    ready: int | None
-    needed: int | None
-    rule: str
-    allowed: int
-    note: str
+    selection: str  # which pods it covers, such as "with app=web"
+    ready: int | None  # currentHealthy
+    needed: int | None  # desiredHealthy
+    rule: str  # such as "maxUnavailable 1 of 3"
+    allowed: int  # disruptionsAllowed
+    note: str  # why those figures may not follow from the pods, or ""
     pods: list[CoveredPod]  # the refused ones first
 
 
@@ -76,7 +82,7 @@ class NodesNow(TypedDict):
 
     arrived: list[str]  # keys of present pods
     departures: list[PodDepartures]
-    earlier_departures: int  # the pods that those leave out
+    earlier_departures: int  # the number of older ones that `departures` leaves out
     free: dict[str, list[str]]  # by node, for each resource of the bars
     absences: NotRequired[dict[str, str]]  # by node, why it has no pod of the headline's DaemonSet
 
@@ -89,15 +95,15 @@ class WaitingPod(TypedDict):
 
 
 class StageRows(TypedDict, total=False):
-    """The left part of a small cluster's rows. Their height is that for `start_count` nodes."""
+    """The left part of a small cluster's rows: the nodes and their pods."""
 
     title: str
-    resources: list[str]
-    start_count: int
+    resources: list[str]  # those that the bars measure
+    start_count: int  # the nodes at the run's start, which decide the rows' height
     nodes: list[NodeRow]
     workloads: list[StageWorkload]  # and the bare pods that have rules; not in a lean frame
     bare_pods: int  # with or without a card; likewise
-    unused_claims: list[str]  # what each waits for
+    unused_claims: list[str]  # for each unbound claim that no pod uses, what it waits for
 
 
 class Stage(StageRows):

@@ -18,13 +18,16 @@ from scheduler.store.cache import LRUCache
 
 
 class RunStart(NamedTuple):
+    """What a small cluster's rows keep unchanged during a run."""
+
     node_count: int
-    is_small: bool
-    resources: Resources
-    scale: tuple[int, ...]
-    imported_nodes: frozenset[str]
+    is_small: bool  # whether there are few enough nodes and pods for rows
+    resources: Resources  # the two that the bars measure
+    scale: tuple[int, ...]  # for each of those, the amount that a full-width bar stands for
+    imported_nodes: frozenset[str]  # the names of the nodes with which the cluster began
     edited_labels: frozenset[str] = frozenset()  # the keys of the node labels that the latest change has edited
-    earlier_pods: frozenset[tuple[str, str]] | None = None  # of those with a node before it, or else at the start
+    # The key and UID of each pod that had a node before that change, or else at the start. None in a large cluster.
+    earlier_pods: frozenset[tuple[str, str]] | None = None
 
 
 _starts: LRUCache[tuple[store.Identity, int], RunStart] = LRUCache(64)
@@ -32,7 +35,10 @@ _first_sizes: LRUCache[tuple[store.Identity, int], tuple[frozenset[str], int]] =
 
 
 def find_first_node_seq(cluster: Cluster, start_seq: int, seq: int) -> int:
-    """Return the event that stands for the start of a run which began without nodes. A mirror has no runs."""
+    """Return the event that added the first node after `start_seq` and up to `seq`, or else `start_seq`.
+
+    It stands for the start of a run that began without nodes. A mirror has no runs, and gets `seq`.
+    """
     if hasattr(cluster, "mirror"):
         return seq
     events = Event.objects.filter(build_lineage_filter(cluster.pk, seq, after=start_seq), cluster=cluster.pk)
@@ -41,10 +47,12 @@ def find_first_node_seq(cluster: Cluster, start_seq: int, seq: int) -> int:
 
 
 def load_run_start(cluster: Cluster, start_seq: int) -> RunStart:
+    """Return the layout and the bars' scale for a run that starts at event `start_seq`, cached."""
     return _starts.get_or_create((store.get_identity(cluster.pk), start_seq), lambda: _read_start(cluster, start_seq))
 
 
 def _read_start(cluster: Cluster, seq: int) -> RunStart:
+    """Return the `RunStart` at event `seq`. In a small cluster, that reads the state before the latest change too."""
     first_nodes, first_pods = _measure_import(cluster, seq)
     with store.reading(cluster.pk, seq) as state:
         labels = {node.name: node.labels for node in list_nodes(state)}
@@ -68,14 +76,19 @@ def _read_start(cluster: Cluster, seq: int) -> RunStart:
 
 
 def _list_placed_pods(state: SimulationState) -> frozenset[tuple[str, str]]:
+    """Return the key and the UID of each pod that has a node."""
     return frozenset((key, pod.uid) for key, pod in state.pods.items() if pod.node_name)
 
 
 def _measure_import(cluster: Cluster, seq: int) -> tuple[frozenset[str], int]:
-    """Return the nodes and the number of unfinished pods with which the cluster began."""
+    """Return the nodes' names and the number of unfinished pods at the snapshot, or at the oldest event still kept.
+
+    An earlier `seq` is read instead.
+    """
     first_seq = min(max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk)), seq)
 
     def measure() -> tuple[frozenset[str], int]:
+        """Return the nodes' names and the number of unfinished pods at `first_seq`."""
         with store.reading(cluster.pk, first_seq) as state:
             names = frozenset(node.name for node in list_nodes(state))
             return names, sum(not pod.is_finished for pod in state.pods.values())
