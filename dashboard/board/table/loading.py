@@ -1,4 +1,4 @@
-"""Gathers what the table of one frame needs: its lines, and the diagnosis if that is due."""
+"""Gathers what the table of one frame needs: its lines and, at rest, the diagnosis of their problems."""
 
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
@@ -35,20 +35,20 @@ class TableRequest(NamedTuple):
     log: EditLog
     end: RunEnd | None  # of the run, if it has ended
     forecast: RunPair | None  # the one that the board draws
-    awaits_forecast: bool
-    is_small: bool
+    awaits_forecast: bool  # whether the board is to draw one, or one is yet to be computed
+    is_small: bool  # whether the board draws rows
     is_running: bool
     hides_answers: bool
     may_diagnose: bool  # otherwise only a diagnosis that is at hand is used
 
 
 def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadTable, bool]:
-    """Return the table of the forecast or else of the `present`, and whether it still awaits its causes."""
+    """Return the table of the request's forecast, or else of the `present` lines, and whether it awaits its causes."""
     cluster, seq, pair = request.cluster, request.seq, request.forecast
     if pair and pair not in _forecast_lines:
         _forecast_lines[pair] = list_forecast_lines(pair)
     lines = _forecast_lines[pair] if pair else present.lines
-    is_due = _has_causes(request)
+    is_due = _needs_causes(request)
     causes = _load_causes(request, lines) if is_due else None
     may_be_refused = (request.end or cluster.refused_evictions) and not (pair or request.is_running)
     refusal = find_refusal(cluster, seq) if may_be_refused else None
@@ -69,8 +69,11 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
         return present_table(described, lines, facts), is_due and causes is None
 
 
-def _has_causes(request: TableRequest) -> bool:
-    """Return whether the moment is one at rest. Between two steps, a diagnosis would cost more than the step."""
+def _needs_causes(request: TableRequest) -> bool:
+    """Return whether the table is to have causes: at rest, in a forecast or on a mirror, unless answers are hidden.
+
+    Between two steps, a diagnosis would cost more than the step.
+    """
     if request.hides_answers or request.is_running:
         return False
     is_unplayed = not (request.log.latest_change.has_steps or request.awaits_forecast)
@@ -91,6 +94,10 @@ def _load_causes(request: TableRequest, lines: Sequence[WorkloadLine]) -> _Cause
 
 
 def _diagnose(request: TableRequest) -> _Causes | None:
+    """Return the diagnosed cause for each workload, at the forecast's end or else at the request's event.
+
+    Return None if no diagnosis is at hand and the request may not make one.
+    """
     cluster, pair = request.cluster, request.forecast
     shown = cluster if request.seq == cluster.seq else as_of(cluster, request.seq)
     if pair:

@@ -16,7 +16,10 @@ _NO_SHARE = Fraction(-2)  # below that of any quota
 
 
 def list_policies(state: Simulation, lines: Sequence[WorkloadLine]) -> list[PolicyTag]:
-    """Return a tag for each quota and LimitRange: first those of namespaces that lack pods or have changed."""
+    """Return a tag for each quota and for each type that a LimitRange limits.
+
+    Those of namespaces whose `lines` lack pods or have changed come first, and then the fullest quotas.
+    """
     found = []
     for namespace, uses in list_quota_uses(state).items() if state.cluster.objects.get(QUOTA) else ():
         for use in uses:

@@ -30,11 +30,11 @@ _ORDER: dict[str, float] = {place.name.lower(): place.value for place in Place}
 class TableFacts(NamedTuple):
     """What the table says besides the lines' counts."""
 
-    causes: Mapping[ObjectKey, WorkloadCause]
+    causes: Mapping[ObjectKey, WorkloadCause]  # of the lines' problems
     refusals: Mapping[ObjectKey, str]  # why a workload's pods cannot be evicted
     earlier_families: Mapping[ObjectKey, Family]  # for the rules of what is gone
-    has_edit: bool = True
-    has_ended: bool = False
+    has_edit: bool = True  # whether a change has come before the run
+    has_ended: bool = False  # whether the run has
     is_forecast: bool = False
     has_statuses: bool = False  # whether rules say how they stand, which takes a pass over the nodes for each
     hides_answers: bool = False
@@ -42,7 +42,10 @@ class TableFacts(NamedTuple):
 
 
 def present_table(state: Simulation, lines: Sequence[WorkloadLine], facts: TableFacts) -> WorkloadTable:
-    """Return the table of `state`, where the lines end. A line that no rule's status depends on is built once."""
+    """Return the table of these lines, the most notable first, with their counts and the namespaces' policies.
+
+    `state` is the one that the lines' `after` describes. A line without a problem or a rule's status is cached.
+    """
     families = get_families(state).by_owner
     labels = recall_labels(tuple([line.owner for line in lines]))
     versions = tuple(map(state.cluster.get_version, ("PodDisruptionBudget", "PriorityClass", "LimitRange")))
@@ -88,7 +91,10 @@ def _present_line(
     family: Family | None,
     selected: Collection[PodLabel] = (),
 ) -> TableLine:
-    """Return a line. `selected` are the pod labels that some affinity rule names."""
+    """Return one workload's or bare pod's line of the table, with its rules, counts and causes.
+
+    `labels` has the short name of each owner. `selected` are the pod labels that some affinity rule names.
+    """
     owner, after = line.owner, line.after
     has_statuses = facts.has_statuses and after is not None
     rules = list_rules(state, family, with_statuses=has_statuses) if family else [Rule(KIND, api_kind(owner[0]))]
@@ -126,7 +132,7 @@ def _present_line(
 
 
 def _describe_readiness(summary: WorkloadSummary | None) -> str:
-    """Return its ready and desired replicas, or "" if it does not exist. A complete Job has neither."""
+    """Return a workload's ready and desired replicas, "Complete" for a complete Job, or "" if it does not exist."""
     if summary is None:
         return ""
     job = summary.members.get(summary.owner) if summary.owner[0] == "Job" else None
@@ -136,6 +142,7 @@ def _describe_readiness(summary: WorkloadSummary | None) -> str:
 def _list_subsets(
     family: Family, rules: Sequence[Rule], summary: WorkloadSummary | None, colours: RunColours
 ) -> list[SubsetTag]:
+    """Return a tag for each subset of a UnitedDeployment, with its colour, its number of pods and its rule."""
     names, pods = list_subset_names(family), Counter(map(get_subset_name, summary.pods if summary else ()))
     texts, styles = [rule.text for rule in rules if rule.label == SUBSET], colours.get_palette(family.key)(names)
     return [

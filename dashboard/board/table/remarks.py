@@ -32,7 +32,7 @@ _MAX_MOVES = 12  # nodes that two lines have room for
 
 
 def describe_remark(line: WorkloadLine, *, is_forecast: bool) -> str:
-    """Return what the line's counts do not tell, such as who has preempted its pods, or ""."""
+    """Return sentences on what the line's counts do not tell, such as a preemption or a downtime, or ""."""
     row = line.row
     downtime = "No ready pod for a while." if row and row.is_interrupted else ""
     if row and row.preemptions:
@@ -51,12 +51,17 @@ def describe_block(line: WorkloadLine) -> str:
 
 
 def _describe_preemptions(row: Row) -> str:
+    """Return "Preempted by ..." with the preemptors' owners, or just "Preempted." if one of them is unknown."""
     preemptors = [preemption.preemptor.owner for preemption in row.preemptions if preemption.preemptor]
     is_known = len(preemptors) == len(row.preemptions)
     return f"Preempted by {list_objects(dict.fromkeys(preemptors), 2)}." if is_known else "Preempted."
 
 
 def _describe_forecast(line: WorkloadLine, row: Row) -> str:
+    """Return the reason for a forecast's row, or else its first effect if the line has no counts to show that.
+
+    It is "" for a row that is harmed, interrupted or blocked, since other texts tell of those.
+    """
     if row.is_harmed or row.is_interrupted or row.rank is Rank.BLOCKED:
         return ""
     if row.reason and (row.is_doubted or line.ending != "evicted"):  # the details say why pods are evicted
@@ -66,6 +71,7 @@ def _describe_forecast(line: WorkloadLine, row: Row) -> str:
 
 
 def _list_exit_causes(exits: Iterable[Stretch]) -> list[str]:
+    """Return the distinct phrases for why these pods left their nodes, in their order."""
     causes = (f"evicted: {one.cause}" if one.ending == "evicted" else one.cause or one.ending for one in exits)
     return list(dict.fromkeys(causes))
 
@@ -73,7 +79,10 @@ def _list_exit_causes(exits: Iterable[Stretch]) -> list[str]:
 def explain_line(
     state: Simulation, line: WorkloadLine, diagnosed: WorkloadCause | None, end: RunEnd | None
 ) -> WorkloadCause:
-    """Return the cause of a line's problem, which is the `diagnosed` one if there is any."""
+    """Return the cause of a line's problem: the `diagnosed` one if the line needs a diagnosis and has one.
+
+    Otherwise it comes from the run's `end` or the line itself, and may be empty.
+    """
     if diagnosed and line.needs_diagnosis:
         is_held = line.after and line.after.is_desired_known and line.after.unreplaced
         return WorkloadCause(*(join_sentences(text, _HELD if is_held else "") for text in diagnosed))
@@ -82,7 +91,10 @@ def explain_line(
 
 
 def _explain_unlisted(state: Simulation, line: WorkloadLine, end: RunEnd | None) -> str:
-    """Return the cause of a problem that the diagnosis does not list, or "". With an `end`, `state` is the line's."""
+    """Return the cause of a problem that the diagnosis does not list, such as old pods or a lost node, or "".
+
+    With an `end`, `state` must be the one at that end.
+    """
     row = line.row
     if end and line.after and line.owner in end.outdated:
         why = end.why_outdated or explain_old_pods(state, summarize_workload(state, line.owner))
@@ -99,7 +111,7 @@ def _explain_unlisted(state: Simulation, line: WorkloadLine, end: RunEnd | None)
 
 
 def describe_details(line: WorkloadLine) -> str:
-    """Return the line's moves by node, why its pods were evicted, and for how long it was down."""
+    """Return sentences with the line's moves by node, why its pods were evicted and how long it was down, or ""."""
     if not (line.moves or line.exits or line.row):
         return ""
     moves = list_some((f"{format_signed(pods)} on `{node}`" for node, pods in line.moves), _MAX_MOVES)
@@ -114,7 +126,7 @@ def describe_details(line: WorkloadLine) -> str:
 
 
 def explain_refusals(state: Simulation, refusal: Refusal) -> dict[ObjectKey, str]:
-    """Return for each workload which budgets keep its pods from being evicted."""
+    """Return, for each workload or bare pod, sentences on which budgets refuse to evict its pods."""
     sentences = defaultdict[ObjectKey, list[str]](list)
     for one in (refusal, *refusal.rest):
         budgets = list_names(make_plain(budget.name) for budget in one.budgets)

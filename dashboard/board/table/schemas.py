@@ -6,6 +6,8 @@ PlaceName = Literal["worse", "changed", "troubled", "waiting", "gone", "unchange
 
 
 class SubsetTag(TypedDict):
+    """A subset of a UnitedDeployment, in that one's line."""
+
     name: str
     colour: int  # 1 to 7, or a pale style from 9 to 15 if its pods are grey
     pods: int  # the active ones
