@@ -29,12 +29,16 @@ _forecasts: LRUCache[tuple[object, ...], BoardPicture] = LRUCache(_CACHED_FORECA
 
 
 def load_marked_picture(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture:
-    """Draw it once for all viewers. `pair` is that of the latest change at event `seq`."""
+    """Return the picture at event `seq`, with marks for what the latest change's forecast `pair` would change.
+
+    It is cached for all viewers.
+    """
     key = cluster.pk, cluster.created, pair.edited.source.seq, seq
     return _forecasts.get_or_create(key, lambda: _present_forecast(cluster, seq, pair))
 
 
 def _present_forecast(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture:
+    """Draw the cluster at event `seq`, with marks for the nodes and pods that would come and go in the forecast."""
     start = load_change_start(cluster, find_latest_change(cluster, seq), seq)
     moment = load_drawn_moment(cluster, seq, start.plan)
     picture = begin_picture(seq, moment._replace(confined={}))
@@ -49,6 +53,8 @@ def _present_forecast(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture
 
 
 class _Marker:
+    """Marks the present nodes with the differences that a forecast ends with."""
+
     def __init__(self, pair: RunPair, state: SimulationState, plan: Plan) -> None:
         table = get_table(pair)
         self._ends, self._marks, self._resource = table.ends, mark_pods(pair, state), plan.resource
@@ -56,6 +62,7 @@ class _Marker:
         self._reader = NodeReader(state, plan.resource, lambda _: 0, None, has_bricks=plan.layout == "cards")
 
     def mark_nodes(self, present: Sequence[PictureNode]) -> list[PictureNode]:
+        """Return the `present` nodes and those that would be added, with marks for removals and for pods that move."""
         nodes = {node.name: node for node in present}
         for name, end in self._ends.items():
             exists = name in nodes and nodes[name].state != "removed"
@@ -68,6 +75,7 @@ class _Marker:
         return list(nodes.values())
 
     def _mark_pods(self, node: PictureNode, marks: NodeMarks) -> PictureNode:
+        """Return the node with marks for the pods that would leave it, and with bricks for those that would arrive."""
         bricks = {brick.key: brick for brick in node.bricks or ()}
         departures = [
             replace(bricks.get(pod.info.key) or self._read_brick(pod), workload="/".join(pod.owner))
@@ -76,5 +84,6 @@ class _Marker:
         return mark_moves(node, departures, map(self._read_brick, marks.arrivals))
 
     def _read_brick(self, pod: OwnedPod) -> Brick:
+        """Return a pod's brick, with its start time and, unless the bars measure cpu, its request of their resource."""
         other = None if self._resource == CPU else dict(pod.info.requested).get(self._resource, 0)
         return replace(read_brick(pod.info, pod.owner, self._labels, None), other=other, started_us=start_us(pod.info))

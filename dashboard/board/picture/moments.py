@@ -26,20 +26,23 @@ _PODS_PER_NODE = 10  # a guess, by which to size a reading
 
 
 class ClusterMoment(NamedTuple):
+    """What the picture needs from one state."""
+
     nodes: list[PictureNode]
     workloads: WorkloadIndex  # only `compat` fills it
-    confined: dict[str, WorkloadIndex]
+    confined: dict[str, WorkloadIndex]  # by zone, the workloads that run only there
 
 
 class Start(NamedTuple):
-    """What holds for a whole run. `before` has the nodes before its change, or else at its start."""
+    """What the picture keeps unchanged during a run."""
 
-    plan: Plan
-    before: list[PictureNode]
-    is_edited: bool
+    plan: Plan  # the layout and the scale
+    before: list[PictureNode]  # the nodes before the latest change, or else at the start
+    is_edited: bool  # whether `before` precedes a change
 
 
 def _count_objects(nodes: list[PictureNode]) -> int:
+    """Return the number of nodes plus that of their bricks, as the size of a cache entry."""
     return len(nodes) + sum(map(len, [node.bricks for node in nodes if node.bricks]))
 
 
@@ -55,7 +58,10 @@ _readings: LRUCache[int | None, Reading] = LRUCache(
 
 
 def read_coloured_nodes(state: SimulationState, cluster_id: int | None = None) -> list[PictureNode]:
-    """Return the nodes, with the colours that the UnitedDeployments' pages give their subsets."""
+    """Return the nodes that have joined, measured by cpu, and with bricks if they are few enough for cards.
+
+    The bricks of subsets have the colours of their UnitedDeployments' pages.
+    """
     nodes = read_board_nodes(cluster_id, state, CPU, has_bricks=fits_cards(0, len(list_nodes(state))))
     return [node for node in nodes if not node.joins_us]
 
@@ -63,9 +69,10 @@ def read_coloured_nodes(state: SimulationState, cluster_id: int | None = None) -
 def read_board_nodes(
     cluster_id: int | None, state: SimulationState, resource: str, *, has_bricks: bool
 ) -> list[PictureNode]:
-    """Return the nodes of a state. Those that are as in the last call with this `cluster_id` are not read again.
+    """Return the state's nodes for drawing, measured by `resource`, including those that are yet to join.
 
-    Only the bricks of subsets have a colour.
+    Those that are as in the last call with this `cluster_id` are not read again. Only the bricks of subsets have a
+    colour.
     """
     colours = RunColours()
     if has_bricks:
@@ -75,10 +82,15 @@ def read_board_nodes(
 
 
 def has_moment(cluster: Cluster, seq: int) -> bool:
+    """Return whether `load_drawn_moment` has cached a result for event `seq`."""
     return _moments.get((cluster.pk, cluster.created, seq)) is not None
 
 
 def load_drawn_moment(cluster: Cluster, seq: int, plan: Plan | None = None) -> ClusterMoment:
+    """Return the nodes at event `seq` and the workloads confined to a zone, cached.
+
+    The nodes have the resource and the layout of `plan`. Without one, they are those of `read_coloured_nodes`.
+    """
     key, form = (cluster.pk, cluster.created, seq), (plan.resource, plan.layout) if plan else ()
     if (kept := _moments.get(key)) and kept[0] == form:
         return kept[1]
@@ -93,7 +105,10 @@ def load_drawn_moment(cluster: Cluster, seq: int, plan: Plan | None = None) -> C
 
 
 def load_change_start(cluster: Cluster, change: LatestChange, seq: int) -> Start:
-    """Return the start of the run that event `seq` is in, after its latest `change`. A mirror has no runs."""
+    """Return the picture's start for the run that has event `seq` and follows `change`, cached.
+
+    A mirror has no runs, so its start is read at `seq` each time.
+    """
     if hasattr(cluster, "mirror"):
         return _read_start(cluster, seq, 0)
     layout_seq = choose_layout_seq(cluster, change)
@@ -102,7 +117,10 @@ def load_change_start(cluster: Cluster, change: LatestChange, seq: int) -> Start
 
 
 def choose_layout_seq(cluster: Cluster, change: LatestChange) -> int:
-    """Return the event whose nodes decide the layout: the run's start, unless later edits have multiplied them."""
+    """Return the event whose nodes decide the layout: the run's start, or else the change's last write.
+
+    It is the latter if the change's later edits have multiplied the nodes by more than `MAX_GROWTH`.
+    """
     if change.last_seq == change.start_seq:
         return change.start_seq
 
@@ -118,9 +136,14 @@ def choose_layout_seq(cluster: Cluster, change: LatestChange) -> int:
 
 
 def _read_start(cluster: Cluster, seq: int, first_seq: int) -> Start:
+    """Return the plan for the nodes at event `seq`, and the nodes before the change that begins at `first_seq`.
+
+    If `first_seq` is 0 or was pruned, the nodes at `seq` stand for those.
+    """
     change_seq = first_seq if first_seq > store.pruned_seq(cluster.pk) else 0
 
     def read_joined(state: SimulationState) -> list[PictureNode]:
+        """Return the state's nodes for drawing, without those that are yet to join."""
         return [
             node for node in read_board_nodes(cluster.pk, state, resource, has_bricks=has_bricks) if not node.joins_us
         ]

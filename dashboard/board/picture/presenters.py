@@ -20,25 +20,25 @@ from scheduler.services.writing.remaining_steps import has_run_ended
 
 
 class BoardPicture(Struct):
-    """`moment` is "forecast", "running" or "ended" after an edit, and else "". The parts that follow `title` are HTML.
+    """The picture in a frame. The parts that follow `title` are HTML.
 
-    `nodes` is split into lines, each in a list of its own, so that a saved run stores an unchanged node once.
     Only `compat` sets `is_awaited`, `has_verdicts`, `harmed` and `workloads`.
     """
 
     seq: int
-    moment: str = ""
+    moment: str = ""  # "forecast", "running" or "ended" after an edit, and else ""
     is_awaited: bool = False
     has_verdicts: bool = False
-    layout: str = ""
+    layout: str = ""  # "cards" or "gauges"
     title: str = ""
-    nodes: list[list[str]] = []
+    nodes: list[list[str]] = []  # each line in a list of its own, so that a saved run stores an unchanged node once
     legend: str = ""
-    confined: str = ""
+    confined: str = ""  # the workloads that run in one zone only
     harmed: str = ""
     workloads: str = ""
 
     def add_nodes(self, nodes: Sequence[PictureNode], options: PictureOptions) -> None:
+        """Draw the nodes, and set `layout`, `nodes` and `legend` from the result."""
         drawn = draw_cluster(nodes, options)
         self.layout = drawn.layout
         self.nodes = [[line] for line in map(str.strip, drawn.html.split("\n")) if line]
@@ -48,7 +48,10 @@ class BoardPicture(Struct):
 def draw_board_picture(
     cluster: Cluster, seq: int, *, hides_answers: bool = False, log: EditLog | None = None
 ) -> BoardPicture:
-    """Return the cluster at event `seq`, whose edits are `log`. With `hides_answers`, it omits their effect on pods."""
+    """Return the picture at event `seq`, with marks for what has changed since before the latest change.
+
+    Pass the `log` of that event if it is at hand. With `hides_answers`, the change's effect on pods is not marked.
+    """
     log = log or load_edits(cluster.pk, seq)
     start = load_change_start(cluster, log.latest_change, seq)
     moment = load_drawn_moment(cluster, seq, start.plan)
@@ -76,18 +79,21 @@ def begin_picture(seq: int, moment: ClusterMoment) -> BoardPicture:
 
 
 def _has_ended(cluster: Cluster, seq: int) -> bool:
+    """Return whether nothing is left to step at event `seq`."""
     with store.reading(cluster.pk, seq) as state:
         return has_run_ended(cluster.pk, state, seq)
 
 
 def _is_outgrown(plan: Plan, nodes: Sequence[PictureNode]) -> bool:
+    """Return whether the plan draws cards, but there are now too many nodes for that."""
     return plan.layout == "cards" and not fits_cards(0, len(nodes))
 
 
 def plan_end(start: Start, nodes: Sequence[PictureNode]) -> Plan:
-    """Cards give way to gauges only when the run has ended."""
+    """Return the plan for the end of a run: that of its start, or a new one if the nodes have outgrown its cards."""
     return Plan(nodes, is_board=True, resource=start.plan.resource) if _is_outgrown(start.plan, nodes) else start.plan
 
 
 def _freeze_index(index: WorkloadIndex) -> WorkloadIndex:
+    """Return the index with its entries as a tuple, so that it can be hashed."""
     return index._replace(entries=tuple(index.entries))

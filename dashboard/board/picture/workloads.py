@@ -27,19 +27,22 @@ class _Footprint(NamedTuple):
 
 
 class IndexEntry(NamedTuple):
-    """`percent` is its cpu against that of the largest workload."""
+    """A workload in a list beside the picture."""
 
-    key: str
+    key: str  # KIND/NAMESPACE/NAME
     namespace: str
-    label: str
-    title: str
-    figure: str = ""
-    percent: int = 0
+    label: str  # its short name
+    title: str  # its kind and full name
+    figure: str = ""  # its number of pods, or its ready and desired replicas
+    percent: int = 0  # its cpu against that of the largest workload
     is_short: bool = False
 
 
 class WorkloadIndex(NamedTuple):
-    """If one `is_short`, those come first, and the figures are ready and desired replicas instead of pods."""
+    """The first `entries` of a list of `total` workloads.
+
+    If a workload `is_short`, such ones come first, and the figures are ready and desired replicas instead of pods.
+    """
 
     entries: Sequence[IndexEntry]
     total: int
@@ -48,10 +51,13 @@ class WorkloadIndex(NamedTuple):
 
     @property
     def omitted(self) -> int:
+        """The number of workloads that have no entry."""
         return self.total - len(self.entries)
 
 
 def measure_family(state: SimulationState, family: Family) -> _Footprint:
+    """Return the cpu that a workload's active pods request, and the nodes that they are on, cached with the family."""
+
     def measure(_: Family) -> _Footprint:
         pods, bound = list(filter(is_active, family.pods)), state.cluster.pods
         usages = Counter([(bound.get(pod.key) or PodInfo(pod)).placed for pod in pods])
@@ -62,35 +68,44 @@ def measure_family(state: SimulationState, family: Family) -> _Footprint:
 
 
 def build_entry(key: ObjectKey, label: str) -> IndexEntry:
+    """Return a workload's entry with only its names, of which `label` is the short one."""
     return IndexEntry("/".join(key), key[1], label, f"{api_kind(key[0])} {format_name(key)}")
 
 
 def _list_movable(state: SimulationState) -> list[Family]:
-    """Return each workload but DaemonSets."""
+    """Return the family of each workload, apart from those whose pods belong to their nodes, such as DaemonSets."""
     families = get_families(state).by_owner
     return [family for key, family in families.items() if not family.is_node_bound and is_workload(key)]
 
 
 def _sort_by_size(state: SimulationState, families: list[Family]) -> list[ObjectKey]:
+    """Return the families' keys, those that request the most cpu first, and then by namespace and name."""
     ordered = sorted(families, key=lambda family: (-measure_family(state, family).milli_cpu, family.key[1:]))
     return [family.key for family in ordered]
 
 
 def list_confined_workloads(state: SimulationState, node_names: Collection[str]) -> list[ObjectKey]:
-    """Return the workloads that run on these nodes and on no other, the largest first."""
+    """Return the workloads that run on these nodes and on no other, those that request the most cpu first.
+
+    DaemonSets, and pods on nodes that are down, do not count.
+    """
     ready, names = {node.name for node in list_nodes(state) if not is_down(node)}, frozenset(node_names)
     places = {family: measure_family(state, family).nodes & ready for family in _list_movable(state)}
     return _sort_by_size(state, [family for family, nodes in places.items() if nodes and nodes <= names])
 
 
 def index_confined_workloads(state: SimulationState, nodes: Sequence[PictureNode]) -> dict[str, WorkloadIndex]:
-    """Return for each zone the workloads that run only there. It is empty if none does, or there is one zone."""
+    """Return, for each zone, the largest workloads that run only there, without DaemonSets.
+
+    Pods on nodes that are down do not count. The result is {} if there is no such workload, or fewer than two zones.
+    """
     zones = sorted({node.zone for node in nodes if not node.joins_us} - {""})
     if len(zones) < 2:
         return {}
     zone_of = {node.name: node.zone for node in nodes if node.state not in ("lost", "not-ready")}
 
     def find_only_zone(family: Family) -> str:
+        """Return the zone of all working nodes that have a pod of the workload, or "" if there is not exactly one."""
         used = {zone_of[name] for name in measure_family(state, family).nodes if name in zone_of}
         return used.pop() if len(used) == 1 else ""
 
