@@ -25,7 +25,10 @@ _AROUND = 16  # entries on either side of the current one; a wide screen has roo
 
 
 def load_run_list(cluster: Cluster, seq: int, *, hides_later: bool = False, loaded: Sequence[Edit] = ()) -> RunListView:
-    """Return the list of the run that has event `seq`. Pass the edits that are `loaded` already."""
+    """Return the entries around event `seq` in the list of its run.
+
+    With `hides_later`, the list ends at that event. Pass the edits that are `loaded` already, to save a query.
+    """
     run = find_run(cluster, seq)
     with reading_run_list(cluster, run, hides_later=hides_later) as run_list:
         view, commands = _select_entries(cluster, run, run_list)
@@ -33,12 +36,15 @@ def load_run_list(cluster: Cluster, seq: int, *, hides_later: bool = False, load
 
 
 def present_run_list(cluster: Cluster, run: RecordedRun, run_list: RunList) -> RunListView:
-    """Do `load_run_list` for a list that the caller has folded itself."""
+    """Return the entries around event `run.seq`, as `load_run_list` does, from a list that the caller has built."""
     return _add_titles(cluster, *_select_entries(cluster, run, run_list), ())
 
 
 def _select_entries(cluster: Cluster, run: RecordedRun, run_list: RunList) -> tuple[RunListView, dict[str, list[int]]]:
-    """Return the view without the edits' titles, and the parts of each edit by its entry's id."""
+    """Return the entries around event `run.seq`, and the first event of each part of an edit, by its entry's id.
+
+    The edits' entries have no text yet; `_add_titles` gives them that.
+    """
     entries, lives, seq = run_list.entries, run_list.lives, run.seq
     first, current = run_list.find_current(seq)
     start = max(min(current, len(entries) - _AROUND) - _AROUND, 0)
@@ -73,6 +79,10 @@ def _select_entries(cluster: Cluster, run: RecordedRun, run_list: RunList) -> tu
 
 
 def _present_entry(entry: Entry, seq: int, start_us: int, node_names: Mapping[str, str]) -> ListEntry:
+    """Return an entry for the frame. Its words cover all its facts, and `seq` is the shown event.
+
+    `start_us` is the cluster's start, and `node_names` has the nodes' short names.
+    """
     seqs, tally, first = entry.seqs, entry.tallies[-1], entry.tallies[0].recent[0]
     words = (
         _describe_heading(first, start_us)
@@ -94,7 +104,10 @@ def _present_entry(entry: Entry, seq: int, start_us: int, node_names: Mapping[st
 
 
 def _mark_meanwhile(entries: Sequence[Entry], listed: Sequence[ListEntry]) -> None:
-    """Say of each entry that follows one of turns if it was over before that one."""
+    """Add "meanwhile" to the detail of each `listed` entry that was over before an earlier entry of turns was.
+
+    An entry of turns has both arrivals and departures, such as a rollout. `listed` has the presented `entries`.
+    """
     last_seq = 0
     for entry, presented in zip(entries, listed, strict=True):
         if entry.seqs[-1] < last_seq:
@@ -104,18 +117,24 @@ def _mark_meanwhile(entries: Sequence[Entry], listed: Sequence[ListEntry]) -> No
 
 
 def _describe_heading(heading: Fact, start_us: int) -> EntryWords:
+    """Return the words of a chapter's heading: the time for a mirror's period, and none yet for an edit."""
     text = _format_time(heading.at_us, start_us) if heading.kind is Kind.PERIOD else ""
     return EntryWords("edit", text, "", text)
 
 
 def _format_time(at_us: int, start_us: int) -> str:
+    """Return the time as the board's clock shows it, without the milliseconds."""
     return format_clock(at_us, start_us).partition(".")[0]
 
 
 def _add_refusal(
     cluster: Cluster, run: RecordedRun, view: RunListView, seq: int, latest_seq: int, first_seq: int
 ) -> None:
-    """Add the evictions that were refused to a client. `latest_seq` is the event of the latest fact up to `seq`."""
+    """Insert into `view` an entry for the evictions that were last refused to a client, if this run has any.
+
+    Outside the view's entries, it is only counted. It becomes current if it lies between `latest_seq`, the event of the
+    latest fact, and the shown event `seq`. A refusal before `first_seq`, where the list begins, is ignored.
+    """
     refused = read_run_refusals(cluster, run.ranges)
     if refused is None or refused.first_seq < first_seq:
         return
@@ -145,6 +164,10 @@ def _add_refusal(
 def _add_titles(
     cluster: Cluster, view: RunListView, commands: Mapping[str, list[int]], loaded: Sequence[Edit]
 ) -> RunListView:
+    """Set the text and the title of each edit's entry in `view`, and return that view.
+
+    `commands` has the first event of each part of an edit, by its entry's id. Rows that are not `loaded` are queried.
+    """
     rows = {row.first_seq: row for row in loaded} if commands else {}
     if missing := [first for parts in commands.values() for first in parts if first not in rows]:
         rows |= {row.first_seq: row for row in load_edit_rows(cluster.pk, missing)}

@@ -6,13 +6,17 @@ Tone = Literal["edit", "scenario", "placed", "woken", "trouble", "plain"]
 
 
 class EntryWords(NamedTuple):
-    tone: Tone
-    text: str
-    detail: str
-    sentence: str
+    """The words of one entry in the run's list."""
+
+    tone: Tone  # decides its colour
+    text: str  # its first row
+    detail: str  # its second row
+    sentence: str  # all of it, as a sentence
 
 
 class ListEntry(TypedDict):
+    """An entry of the run's list. It stands for one or more *facts*, such as that a pod was placed."""
+
     id: str
     tone: Tone
     text: str  # names are in backticks
@@ -29,9 +33,9 @@ class RunListView(TypedDict):
     """The entries around the shown event."""
 
     entries: list[ListEntry]
-    earlier: int  # the entries that it leaves out
-    later: int
+    earlier: int  # the number of entries before those
+    later: int  # and after them
     current: str  # the id of the entry with the latest fact, or ""
-    chapter_seq: int  # where that one's chapter begins
-    sentence: str  # for that entry, up to the shown event
+    chapter_seq: int  # where that entry's chapter begins; each edit begins one
+    sentence: str  # about that entry's facts up to the shown event
     since: str  # the time at which the list begins, if the run is older

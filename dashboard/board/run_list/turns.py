@@ -1,4 +1,4 @@
-"""Formats an entry in which pods or nodes come and go: a rollout, or turns that are too many to list."""
+"""Words an entry of *turns*, in which pods or nodes both come and go: a rollout, or moves too many to list."""
 
 from dashboard.board.run_list.schemas import EntryWords, Tone
 from scheduler.analysis.lives.facts import Kind
@@ -19,7 +19,10 @@ _ENDINGS = {
 
 
 def describe_turns(tally: Tally, turns: Turns, pods: str) -> EntryWords:
-    """Return the entry's words. `pods` names its pods, if they are of one workload."""
+    """Return the words of an entry in which nodes or pods come and go, such as a rollout.
+
+    `pods` is the name for its new pods, which is used if one workload's rollout has replaced all of them.
+    """
     if tally.recent[-1].kind in (Kind.NODE_ADDED, Kind.NODE_DELETED):
         return _describe_mixed(turns, "`Nodes`", "node", "added")
     if turns.is_rollout:
@@ -30,6 +33,10 @@ def describe_turns(tally: Tally, turns: Turns, pods: str) -> EntryWords:
 
 
 def _describe_rollout(tally: Tally, turns: Turns, pods: str) -> EntryWords:
+    """Return the words of a rollout: that the `pods` were replaced, and at what pace.
+
+    If it is unfinished, has changed the number of pods or covers several workloads, they count the new and old pods.
+    """
     came, went = turns.came, turns.went
     tone: Tone = "placed" if came else "plain"
     is_shared = tally.owners > 1
@@ -50,11 +57,16 @@ def _describe_rollout(tally: Tally, turns: Turns, pods: str) -> EntryWords:
 
 
 def _describe_pace(turns: Turns) -> str:
+    """Return how many came and went in one turn: "1 at a time", or such as "up to 3 at a time"."""
     return "1 at a time" if turns.at_a_time == 1 else f"up to {turns.at_a_time:,} at a time"
 
 
 def _describe_mixed(turns: Turns, name: str, noun: str, arrival: str, *, is_shared: bool = False) -> EntryWords:
-    """Return the counts of both ways, that which began first. Only equal counts of one workload have a pace."""
+    """Return words that count the arrivals and departures of `name`, whichever began first coming first.
+
+    `noun` is "pod" or "node", and `arrival` is a verb such as "placed". Equal counts get a pace, unless the entry
+    `is_shared` by several workloads.
+    """
     ending, *others = {_ENDINGS[kind] for kind in turns.endings} or {"left"}
     parts = [(turns.came, arrival), (turns.went, "left" if others else ending)]
     parts = [part for part in (parts if turns.began_with is Way.COMES else parts[::-1]) if part[0]]

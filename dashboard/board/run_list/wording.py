@@ -1,4 +1,7 @@
-"""Formats an entry of the run's list. It names one thing, and counts several."""
+"""Words an entry of the run's list from its `Tally`, which sums up its facts. It names one thing, and counts several.
+
+A fact's *subject* is the pod or other object that it is about, and its *owner* is that one's top-level owner.
+"""
 
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -20,9 +23,9 @@ _PAST_ACTIONS = {"patch": "changed", "update": "changed", "delete": "deleted", "
 
 
 def describe_tally(tally: Tally, node_names: Mapping[str, str] | None = None) -> EntryWords:
-    """Return the words of an entry. `node_names` are the short names of its run.
+    """Return the words of an entry, according to the kind of its facts. `node_names` has the nodes' short names.
 
-    Those of a gap are not cached, because it is the only fact that can change.
+    They are cached, except for a gap in a mirror's observation, which is the only fact that can change.
     """
     last, names = tally.recent[-1], node_names or {}
     if last.kind is Kind.GAP:
@@ -34,7 +37,10 @@ def describe_tally(tally: Tally, node_names: Mapping[str, str] | None = None) ->
 
 @lru_cache(maxsize=256)  # the entries of a few pages; a step changes one or two
 def _describe_fixed_tally(tally: Tally, short_name: str) -> EntryWords:
-    """Return the words of an entry. `short_name` is that of the last fact's node, or else of its subject."""
+    """Return the words of an entry that is no gap, cached.
+
+    `short_name`, unless it is "", replaces the name of the last fact's node, or else of its subject.
+    """
     last = tally.recent[-1]
     if tally.turns:
         return describe_turns(tally, tally.turns, _name_owner(tally, tally.turns.came))
@@ -43,34 +49,43 @@ def _describe_fixed_tally(tally: Tally, short_name: str) -> EntryWords:
     return _DESCRIBERS.get(last.kind, _describe_other)(tally._replace(recent=(*tally.recent[:-1], last)))
 
 
-def _name_last(tally: Tally) -> str:
+def _name_last_subject(tally: Tally) -> str:
+    """Return the name of the last fact's subject, without its namespace."""
     subject = tally.recent[-1].subject
     return make_plain((subject.key if isinstance(subject, Life) else subject).rpartition("/")[2])
 
 
 def _name_subjects(tally: Tally, noun: str) -> str:
-    return _name_last(tally) if tally.subjects == 1 else count(tally.subjects, noun)
+    """Return the name of the only subject, or else a count with `noun`, such as "3 claims"."""
+    return _name_last_subject(tally) if tally.subjects == 1 else count(tally.subjects, noun)
 
 
 def _name_nodes(tally: Tally) -> str:
+    """Return the name of the only node, or else a count such as "3 nodes"."""
     return make_plain(tally.recent[-1].node) if tally.nodes == 1 else count(tally.nodes, "node")
 
 
 def _quote_nodes(tally: Tally) -> str:
+    """Return the name of the only node in backticks, or else a plain count such as "3 nodes"."""
     return f"`{_name_nodes(tally)}`" if tally.nodes == 1 else _name_nodes(tally)
 
 
 def _name_pods(tally: Tally) -> tuple[str, str]:
-    """Return the pods' name in an entry, and in a sentence."""
+    """Return the pods' short name, such as "`web ×3`", and that for a sentence, such as "3 pods of `web`"."""
     if tally.owners > 1 or (tally.subjects > 1 and tally.recent[-1].owner[0] == "Pod"):
         return f"`{count(tally.subjects, 'pod')}`", count(tally.subjects, "pod")
     owner = make_plain(tally.recent[-1].owner[2])
-    subject = f"`{_name_last(tally)}`" if tally.subjects == 1 else f"{count(tally.subjects, 'pod')} of `{owner}`"
+    subject = (
+        f"`{_name_last_subject(tally)}`" if tally.subjects == 1 else f"{count(tally.subjects, 'pod')} of `{owner}`"
+    )
     return _name_owner(tally, tally.subjects), subject
 
 
 def _name_owner(tally: Tally, pods: int) -> str:
-    """Return the name of so many pods of one workload. Those of a StatefulSet have their ordinals, in order."""
+    """Return a name in backticks for this many pods of the last fact's owner: "web" for one, or "web ×3".
+
+    A StatefulSet's pods have their ordinals instead, if the tally has them all: "db-0, 1" or "db-0 to db-7".
+    """
     owner, ordinals = make_plain(tally.recent[-1].owner[2]), tally.ordinals
     if len(ordinals) != pods or not pods:
         return f"`{owner}`" if pods == 1 else f"`{owner} ×{pods:,}`"
@@ -80,14 +95,17 @@ def _name_owner(tally: Tally, pods: int) -> str:
 
 
 def _inflect(tally: Tally, singular: str, plural: str) -> str:
+    """Return `singular` if the entry has one subject, or else `plural`."""
     return singular if tally.subjects == 1 else plural
 
 
 def _count_repeats(tally: Tally, noun: str, plural: str) -> str:
+    """Return the number of facts, such as "3 tries", if a subject has several, or else ""."""
     return count(tally.facts, noun, plural) if tally.facts > tally.subjects else ""
 
 
 def _describe_placement(tally: Tally) -> EntryWords:
+    """Return the words for pods that went to nodes, which also say if they had waited or are a DaemonSet's."""
     (pods, subject), kind = _name_pods(tally), tally.recent[-1].kind
     has_waited = kind is Kind.PLACED_LATER
     remark = ", DaemonSet" if kind is Kind.PLACED_DAEMON else " that waited" if has_waited and tally.owners > 1 else ""
@@ -96,11 +114,13 @@ def _describe_placement(tally: Tally) -> EntryWords:
 
 
 def _describe_rejection(tally: Tally) -> EntryWords:
+    """Return the words for pods that found no node, with the number of tries if a pod had several."""
     (pods, subject), tries = _name_pods(tally), _count_repeats(tally, "try", "tries")
     return EntryWords("trouble", f"{pods} found no node", tries, f"{subject} found no node{tries and f' in {tries}'}.")
 
 
 def _describe_preemption(tally: Tally) -> EntryWords:
+    """Return the words for pods that preempted others: the preemptors, the victims and the nodes."""
     (pods, subject), last = _name_pods(tally), tally.recent[-1].detail
     victims = named = count(tally.victims, "pod")
     if tally.facts == len(tally.recent):
@@ -115,6 +135,7 @@ def _describe_preemption(tally: Tally) -> EntryWords:
 
 
 def _describe_waking(tally: Tally) -> EntryWords:
+    """Return the words for waiting pods that were woken for another attempt, with how often, or one pod's backoffs."""
     (pods, subject), times = _name_pods(tally), _count_repeats(tally, "time", "times")
     backoffs = [age(fact.detail) for fact in tally.recent if fact.detail]
     sentence = f"{subject} {_inflect(tally, 'was', 'were')} woken{times and f' {times}'}"
@@ -125,7 +146,10 @@ def _describe_waking(tally: Tally) -> EntryWords:
 
 
 def _describe_pods(tone: Tone, state: str, verbs: tuple[str, str], tally: Tally, *, place: str = "") -> EntryWords:
-    """Return the words of pods in a state. `place` is the preposition before their nodes."""
+    """Return the words for pods in a `state`, such as "gated". `verbs` say that for one pod and for several.
+
+    With `place`, a preposition, they name the nodes. Without it, they count any repeats.
+    """
     pods, subject = _name_pods(tally)
     sentence = f"{subject} {_inflect(tally, *verbs)}{f' {place} {_quote_nodes(tally)}' if place else ''}."
     if place:
@@ -135,19 +159,21 @@ def _describe_pods(tone: Tone, state: str, verbs: tuple[str, str], tally: Tally,
 
 
 def _describe_evictions(tally: Tally) -> EntryWords:
-    """Return the words of evictions, with their duration if the others came after the first."""
+    """Return the words for pods that were evicted from nodes, with the duration if that is a second or more."""
     words = _describe_pods("trouble", "evicted", ("was evicted", "were evicted"), tally, place="from")
     span_us = tally.recent[-1].at_us - tally.first_us
     return words._replace(detail=f"{words.detail}, over {age(span_us)}") if span_us >= SECOND_US else words
 
 
 def _describe_objects(tone: Tone, noun: str, state: str, tally: Tally) -> EntryWords:
+    """Return the words for objects that were given a `state`, such as "added". Several are counted with `noun`."""
     subjects = _name_subjects(tally, noun)
     subject = f"`{subjects}`" if tally.subjects == 1 else subjects
     return EntryWords(tone, f"`{subjects}`", state, f"{subject} {_inflect(tally, 'was', 'were')} {state}.")
 
 
-def _describe_step(tally: Tally) -> EntryWords:
+def _describe_scenario_steps(tally: Tally) -> EntryWords:
+    """Return the words for what a scenario's steps did to which objects, or skipped. Mixed steps are only counted."""
     last = tally.recent[-1]
     if tally.variants > 1 or not last.owner[0]:
         steps = count(tally.facts, "step")
@@ -162,10 +188,11 @@ def _describe_step(tally: Tally) -> EntryWords:
 
 
 def _describe_split(tally: Tally) -> EntryWords:
+    """Return the words for how a UnitedDeployment last split its replicas over its subsets. Several are counted."""
     if tally.owners > 1:
         owners = count(tally.owners, "UnitedDeployment")
         return EntryWords("plain", f"`{owners}`", "split replicas", f"{owners} split their replicas.")
-    name, shares = _name_last(tally), tally.recent[-1].detail
+    name, shares = _name_last_subject(tally), tally.recent[-1].detail
     named = [f"{make_plain(subset)} {replicas:,}" for subset, replicas in shares]
     brief = ", ".join(named)
     if len(brief) > _MAX_NAMED_SHARES:
@@ -175,14 +202,16 @@ def _describe_split(tally: Tally) -> EntryWords:
     return EntryWords("plain", f"`{name}` splits", brief, sentence)
 
 
-def _describe_update(tally: Tally) -> EntryWords:
+def _describe_subset_updates(tally: Tally) -> EntryWords:
+    """Return the words for UnitedDeployments that updated subsets, which name one of each or count several."""
     owner = make_plain(tally.recent[-1].owner[2]) if tally.owners == 1 else count(tally.owners, "UnitedDeployment")
-    subsets = f"subset {_name_last(tally)}" if tally.subjects == 1 else count(tally.subjects, "subset")
+    subsets = f"subset {_name_last_subject(tally)}" if tally.subjects == 1 else count(tally.subjects, "subset")
     text = f"`{owner}` {'updates' if tally.owners == 1 else 'update'}"
     return EntryWords("plain", text, subsets, f"`{owner}` updated {subsets}.")
 
 
 def _describe_claims(tally: Tally) -> EntryWords:
+    """Return the words for claims that were bound, with the volume if there is only one claim."""
     claims = _name_subjects(tally, "claim")
     if tally.subjects > 1:
         return EntryWords(
@@ -194,12 +223,14 @@ def _describe_claims(tally: Tally) -> EntryWords:
     return EntryWords("plain", f"`{claims}` bound", f"to {volume or target}", sentence)
 
 
-def _describe_block(tally: Tally) -> EntryWords:
+def _describe_blocked_drain(tally: Tally) -> EntryWords:
+    """Return the words for nodes whose drain was blocked by disruption budgets."""
     sentence = f"Budgets blocked the drain of {_quote_nodes(tally)}."
     return EntryWords("trouble", "`Drain` blocked", f"on {_name_nodes(tally)}", sentence)
 
 
 def _describe_warning(tally: Tally) -> EntryWords:
+    """Return the words for objects that got Warning Events: the reason, or their number if the reasons differ."""
     subjects, reason = _name_subjects(tally, "object"), make_plain(tally.recent[-1].variant)
     subject = f"`{subjects}`" if tally.subjects == 1 else subjects
     if tally.variants > 1:
@@ -209,23 +240,26 @@ def _describe_warning(tally: Tally) -> EntryWords:
 
 
 def _describe_deadline(tally: Tally) -> EntryWords:
+    """Return the words for rollouts that exceeded their progress deadlines."""
     subjects = _name_subjects(tally, "rollout")
     sentence = f"`{subjects}` exceeded {_inflect(tally, 'its progress deadline', 'their progress deadlines')}."
     return EntryWords("trouble", f"`{subjects}`", "past the progress deadline", sentence)
 
 
 def _describe_gap(tally: Tally) -> EntryWords:
+    """Return the words for a time in which a mirror did not observe its cluster: how long, or how often if several."""
     extent = f"for {age(tally.recent[-1].detail)}" if tally.facts == 1 else count(tally.facts, "time")
     return EntryWords("trouble", "`Not observed`", extent, f"The cluster was not observed {extent}.")
 
 
 def _describe_other(tally: Tally) -> EntryWords:
-    """Return the bare name of a kind that has no wording, so that its frame does not fail."""
+    """Return words with only the name of the facts' kind and any repeats, for a kind without wording of its own."""
     name = tally.recent[-1].kind.replace("_", " ").capitalize()
     return EntryWords("plain", name, _count_repeats(tally, "time", "times"), f"{name}.")
 
 
 def _describe_carried_edit(tally: Tally) -> EntryWords:
+    """Return the words for an edit of a replaced run, which this run has repeated or skipped."""
     edit = tally.recent[-1]
     title, action = make_plain(str(edit.subject)), "Skipped" if edit.detail else "Repeated"
     return EntryWords("edit", title, action.lower(), f"{action}: {title}.")
@@ -233,7 +267,7 @@ def _describe_carried_edit(tally: Tally) -> EntryWords:
 
 _DESCRIBERS: dict[Kind, Callable[[Tally], EntryWords]] = {
     Kind.CARRIED_EDIT: _describe_carried_edit,
-    Kind.SCENARIO: _describe_step,
+    Kind.SCENARIO: _describe_scenario_steps,
     Kind.PLACED: _describe_placement,
     Kind.PLACED_LATER: _describe_placement,
     Kind.PLACED_DAEMON: _describe_placement,
@@ -252,12 +286,12 @@ _DESCRIBERS: dict[Kind, Callable[[Tally], EntryWords]] = {
     Kind.COMPLETED: partial(_describe_pods, "plain", "completed", ("completed", "completed"), place="on"),
     Kind.FAILED: partial(_describe_pods, "trouble", "failed", ("failed", "failed"), place="on"),
     Kind.SPLIT: _describe_split,
-    Kind.UPDATED: _describe_update,
+    Kind.UPDATED: _describe_subset_updates,
     Kind.NODE_REQUESTED: partial(_describe_objects, "plain", "new node", "requested"),
     Kind.NODE_ADDED: partial(_describe_objects, "plain", "node", "added"),
     Kind.NODE_DELETED: partial(_describe_objects, "plain", "node", "deleted"),
     Kind.CLAIM_BOUND: _describe_claims,
-    Kind.DRAIN_BLOCKED: _describe_block,
+    Kind.DRAIN_BLOCKED: _describe_blocked_drain,
     Kind.DEADLINE: _describe_deadline,
     Kind.WARNING: _describe_warning,
     Kind.GAP: _describe_gap,
