@@ -1,4 +1,4 @@
-"""The changes behind Drain, Lose and Evict anyway."""
+"""Builds the edits that the buttons Drain, Lose and Evict anyway make."""
 
 from collections.abc import Sequence
 
@@ -22,14 +22,16 @@ from scheduler.what_if.question import Question
 
 
 def build_drain(state: Simulation, selection: Selected) -> TriedChange:
+    """Return a change that drains the selected nodes, respecting disruption budgets. Raises `Refused` without nodes."""
     names = tuple(node.name for node in _require_nodes(state, selection))
-    return _build_eviction(names, *_name_nodes(selection), ignore_budgets=False)
+    return _build_drain_change(names, *_name_nodes(selection), ignore_budgets=False)
 
 
 def build_forced_drain(names: tuple[str, ...]) -> TriedChange:
+    """Return a change that drains the named nodes, ignoring disruption budgets."""
     name = names[0] if len(names) == 1 else count(len(names), "node")
     subject = name if names[1:] else f"`{make_plain(name)}`"
-    return _build_eviction(names, name, subject, ignore_budgets=True)
+    return _build_drain_change(names, name, subject, ignore_budgets=True)
 
 
 def list_blocked_nodes(cluster: Cluster, log: EditLog) -> tuple[str, ...]:
@@ -41,7 +43,7 @@ def list_blocked_nodes(cluster: Cluster, log: EditLog) -> tuple[str, ...]:
 
 
 def build_loss(state: Simulation, selection: Selected) -> TriedChange:
-    """Return what Try makes of an outage of these nodes."""
+    """Return a change that takes the selected nodes down, as an outage what-if does. Raises `Refused` without nodes."""
     nodes = _require_nodes(state, selection)
     if selector := find_label_selector(state, selection, nodes):
         question = Question("outage", selector=selector)
@@ -49,13 +51,15 @@ def build_loss(state: Simulation, selection: Selected) -> TriedChange:
         question = Question("outage", nodes=tuple(node.name for node in nodes))
 
     def lose_nodes(latest: Simulation, load_facts: LoadFacts) -> Sequence[Event]:
+        """Apply the outage to the `latest` state, and return its events."""
         return apply_case(latest, load_facts, question, record_outage(latest, question))
 
     name, subject = _name_nodes(selection)
     return TriedChange(lose_nodes, Purpose(f"Lose {name}", summary=f"Lost {subject}"))
 
 
-def _build_eviction(names: tuple[str, ...], name: str, subject: str, *, ignore_budgets: bool) -> TriedChange:
+def _build_drain_change(names: tuple[str, ...], name: str, subject: str, *, ignore_budgets: bool) -> TriedChange:
+    """Return a change that drains the nodes `names`. Its title calls them `name`, and its summaries `subject`."""
     remark = ", ignoring budgets" if ignore_budgets else ""
     started, finished = f"Started a drain of {subject}{remark}", f"Drained {subject}{remark}"
     purpose = Purpose(f"Drain {name}{remark}", summary=started, finished_summary=finished)
@@ -64,13 +68,14 @@ def _build_eviction(names: tuple[str, ...], name: str, subject: str, *, ignore_b
 
 
 def _require_nodes(state: Simulation, selection: Selected) -> list[Node]:
+    """Return the selected nodes, or raise `Refused` if there are none."""
     if nodes := list_selected_nodes(state, selection):
         return nodes
     raise Refused(f"{selection.noun.capitalize()} {selection.name} not found.")
 
 
 def _name_nodes(selection: Selected) -> tuple[str, str]:
-    """Return the selection's name for the edits menu, and for the headline."""
+    """Return the selection's name for the edits menu, in plain text, and for the headline, with markup."""
     noun = "" if selection.noun == "node" else f"{selection.noun} "
     return (
         f"pool {selection.name}" if selection.noun == "pool" else selection.name,

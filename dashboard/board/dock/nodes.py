@@ -25,6 +25,7 @@ _MAX_SELECTOR = 4_000  # characters that any proxy accepts in an address
 
 
 def present_nodes(state: Simulation, selection: Selected) -> Dock:
+    """Return the dock of a node, a zone or a pool. If the state has no such node, the dock says only that."""
     nodes = list_selected_nodes(state, selection)
     if not nodes:
         return Dock(selection.name, ABSENT if selection.noun == "node" else "has no nodes at this step.")
@@ -39,6 +40,7 @@ def present_nodes(state: Simulation, selection: Selected) -> Dock:
 
 
 def _present_node(state: Simulation, node: Node) -> Dock:
+    """Return a node's dock, with its condition or free room, its facts and taints, and a list of its pods."""
     pods = sorted(state.cluster.pods_on(node.name), key=_rank_pod)
     rows = [_present_pod(state, info) for info in pods[:_MAX_PODS]]
     requested, allocatable = _sum_resources(state, [node])
@@ -65,14 +67,17 @@ def _present_node(state: Simulation, node: Node) -> Dock:
 
 
 def _name_balance(free: int) -> str:
+    """Return "overcommitted" if the free amount is negative, or else "free"."""
     return "overcommitted" if free < 0 else "free"
 
 
 def _rank_pod(info: PodInfo) -> tuple[bool, int, str]:
+    """Return a sort key that puts DaemonSet pods last, and otherwise the largest cpu request first."""
     return is_daemon(info.pod), -get_request(info, CPU), info.pod.key
 
 
 def _present_pod(state: Simulation, info: PodInfo) -> DockRow:
+    """Return a pod's row in a node's dock, with its cpu and memory requests, and its status if it is not ready."""
     pod, requests = info.pod, dict(info.requested)
     cells = tuple(describe_request(name, requests[name]) if requests.get(name) else "" for name in (CPU, MEMORY))
     status = describe_unreadiness(state, pod)
@@ -80,6 +85,7 @@ def _present_pod(state: Simulation, info: PodInfo) -> DockRow:
 
 
 def _present_group(state: Simulation, selection: Selected, nodes: Sequence[Node]) -> Dock:
+    """Return the dock of a zone or a pool: how full its nodes are, their conditions, and what runs only there."""
     requested, allocatable = _sum_resources(state, nodes)
     cpu, memory = (compute_percent(requested[name], allocatable[name]) for name in (CPU, MEMORY))
     facts = [
@@ -96,6 +102,7 @@ def _present_group(state: Simulation, selection: Selected, nodes: Sequence[Node]
 
 
 def _list_confined(state: Simulation, nodes: Sequence[Node]) -> list[DockList]:
+    """Return one titled list of the workloads that run only on these nodes, or no list if there are none."""
     keys = list_confined_workloads(state, [node.name for node in nodes])
     rows = [DockRow(f"workload:{'/'.join(key)}", key[2], (api_kind(key[0]),), key[1]) for key in keys[:_MAX_WORKLOADS]]
     title = f"{count(len(keys), 'workload runs', 'workloads run')} only here"
@@ -103,7 +110,7 @@ def _list_confined(state: Simulation, nodes: Sequence[Node]) -> list[DockList]:
 
 
 def _sum_resources(state: Simulation, nodes: Sequence[Node]) -> tuple[Counter[str], Counter[str]]:
-    """Return what the nodes' pods request, and what the nodes offer."""
+    """Return the nodes' total requested and total allocatable amounts, each of cpu and memory."""
     requested, allocatable = Counter[str](), Counter[str]()
     for node in read_nodes(state, {node.name for node in nodes}, has_bricks=False):
         requested.update({CPU: node.cpu.requested, MEMORY: node.memory.requested})

@@ -23,26 +23,24 @@ _IS_BARE = "It has no controller."
 
 @dataclass
 class Offers:
-    """`replicas` is None if it cannot be scaled. If no controller can add a pod, one more is a copy of `original`.
+    """The edits that a workload's dock offers."""
 
-    `refusal` says why a button is missing, and `caution` what a real cluster would do about a new number.
-    """
-
-    replicas: int | None = None
+    replicas: int | None = None  # the number in the Scale field, or None if the workload cannot be scaled
     can_restart: bool = False
-    can_add_replica: bool = False
-    original: Pod | None = None
-    refusal: str = ""
-    caution: str = ""
-    autoscaler: KubernetesObject | None = None
+    can_add_replica: bool = False  # whether Schedule one more can scale it up
+    original: Pod | None = None  # the pod that Schedule one more copies, if no controller can add one
+    refusal: str = ""  # why a button is missing
+    caution: str = ""  # what a real cluster would do about a new number of replicas
+    autoscaler: KubernetesObject | None = None  # its HorizontalPodAutoscaler
 
     @property
     def note(self) -> str:
-        """The refusal, unless it goes without saying."""
+        """The refusal to display. It is "" for a bare pod, which obviously has no controller."""
         return "" if self.refusal == _IS_BARE else self.refusal
 
 
 def decide_offers(state: SimulationState, workload: WorkloadSummary) -> Offers:
+    """Return whether the workload can be scaled, restarted or given one more pod, and why not."""
     if refusal := _explain_no_controller(state, workload):
         return Offers(original=_choose_original(state, workload), refusal=refusal)
     scaling = Scaling(workload, find_autoscaler(state, workload.key))
@@ -61,6 +59,7 @@ def decide_offers(state: SimulationState, workload: WorkloadSummary) -> Offers:
 
 
 def _explain_no_controller(state: SimulationState, workload: WorkloadSummary) -> str:
+    """Return a sentence on why no simulated controller can create the workload's pods, or "" if one can."""
     key, kind = workload.key, api_kind(workload.key[0])
     if any(map(has_unknown_owner, workload.pods)):
         return "Its owner is unknown."
@@ -78,6 +77,10 @@ def _explain_no_controller(state: SimulationState, workload: WorkloadSummary) ->
 
 
 def _can_restart(kind: str, stored: AnyWorkload | None) -> bool:
+    """Return whether Restart pods applies: the workload exists, has a kind that rolls out, and would replace its pods.
+
+    It would not if it is paused or updates them in place.
+    """
     if stored is None or kind not in (*SERVING_KINDS, "DaemonSet"):
         return False
     is_paused = isinstance(stored, Workload) and stored.spec.paused  # kubectl refuses that too
@@ -85,7 +88,11 @@ def _can_restart(kind: str, stored: AnyWorkload | None) -> bool:
 
 
 def _choose_original(state: SimulationState, workload: WorkloadSummary) -> Pod | None:
-    """Return the newest pod, if a copy of it is a true replica that no simulated controller would delete."""
+    """Return the workload's newest pod for Schedule one more to copy, or None if a copy would be no true replica.
+
+    That is so for a kind whose pods are not interchangeable, a static pod, a pod with an ephemeral volume, and a pod
+    whose controller is in the cluster and might delete the copy.
+    """
     if workload.key[0] not in _COPIED_KINDS or not workload.pods:
         return None
     pod = max(workload.pods, key=lambda pod: (str(pod.metadata.creation_timestamp or ""), pod.name))

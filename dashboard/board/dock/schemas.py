@@ -9,71 +9,69 @@ from scheduler.engine.objects import ObjectKey, Pod
 
 
 class DockRow(NamedTuple):
-    """A pod or a workload. `select` is what a click selects, and `status` is "" while all is well."""
+    """A pod or a workload in a list of the dock."""
 
-    select: str
+    select: str  # what a click selects, such as `pod:default/web`
     name: str
     cells: tuple[str, ...]
     namespace: str = ""
-    status: str = ""
+    status: str = ""  # "" while all is well
     is_faint: bool = False
 
 
 class DockList(NamedTuple):
-    """`rows` are the first of `total`."""
+    """A list of pods or workloads, which may be cut short."""
 
     title: str
     rows: list[DockRow]
-    total: int
+    total: int  # `rows` has this many or fewer
 
     @property
     def more(self) -> int:
+        """The number of rows that are left out."""
         return self.total - len(self.rows)
 
 
 class NodeChoices(NamedTuple):
-    """`selector` fills What-if's field of nodes."""
+    """What the buttons of the selected nodes depend on."""
 
-    selector: str
-    is_cordoned: bool
-    is_lost: bool
+    selector: str  # a label selector or the nodes' names, for the links to What-if; "" if it is too long
+    is_cordoned: bool  # whether all the nodes are
+    is_lost: bool  # whether the Ready condition of all is Unknown
 
 
 class Wait(NamedTuple):
-    """Why a pod waits. `text` has markup, `facts` may be HTML, and `details` are the (label, text) of a diagnosis."""
+    """Why a pod waits."""
 
-    text: str
-    facts: Sequence[str] = ()
-    details: Sequence[tuple[str, str]] = ()
+    text: str  # has markup
+    facts: Sequence[str] = ()  # may be HTML
+    details: Sequence[tuple[str, str]] = ()  # the (label, text) of its diagnosis
     has_fixes: bool = False
 
 
 @dataclass
 class Dock:
-    """The heading is `name`, a link to the page of `key`, and then `predicate`, which has markup.
+    """All that the dock shows of one selection."""
 
-    `pod` is the selected one, and `pods_by_node` counts those of `workload`.
-    `waiting` is the pod whose wait is explained: the selected one, or else one of the workload.
-    """
-
-    name: str
-    predicate: str
-    key: ObjectKey | None = None
+    name: str  # begins the heading
+    predicate: str  # the rest of the heading, with markup
+    key: ObjectKey | None = None  # the object to whose page `name` links
     facts: list[str] = field(default_factory=list)
     lists: list[DockList] = field(default_factory=list)
-    nodes: NodeChoices | None = None
-    workload: ObjectKey | None = None
+    nodes: NodeChoices | None = None  # set if a node, a zone or a pool is selected
+    workload: ObjectKey | None = None  # the top-level owner of the selected pod or workload
     offers: Offers | None = None
-    pods_by_node: dict[str, int] = field(default_factory=dict)
-    counts_room: bool = False
-    pod: ObjectKey | None = None
-    can_reschedule: bool = False
-    waiting: Pod | None = None
-    is_stored: bool = False
-    has_pending: bool = False
+    pods_by_node: dict[str, int] = field(default_factory=dict)  # counts those of `workload`
+    counts_room: bool = False  # whether the page asks how many more replicas would fit
+    pod: ObjectKey | None = None  # the selected pod
+    can_reschedule: bool = False  # whether to offer "Where would it go now?"
+    waiting: Pod | None = None  # the pod whose wait is explained: the selected one, or else one of the workload
+    is_stored: bool = False  # whether the workload is an object of the cluster, and not only named by its pods
+    has_pending: bool = False  # whether the workload has Pending pods
     subset_colours: dict[str, int] = field(default_factory=dict)  # by the title of a list
     deletion_risk: str = ""  # set if deleting `pod` is a forced deletion
 
     @property
     def coloured_lists(self) -> list[tuple[DockList, int]]:
+        """Each list with the number of its subset's colour, or 0 if it has none."""
         return [(listed, self.subset_colours.get(listed.title, 0)) for listed in self.lists]

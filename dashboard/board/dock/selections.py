@@ -21,13 +21,14 @@ _NODE_GROUPS: dict[str, Callable[[Node], str]] = {
 
 
 class Selected(NamedTuple):
-    """`name` is `NAMESPACE/NAME` for a pod, and `KIND/NAMESPACE/NAME` for a workload."""
+    """What is selected on the board."""
 
-    noun: str
-    name: str
+    noun: str  # "node", "zone", "pool", "pod" or "workload"
+    name: str  # `NAMESPACE/NAME` for a pod, and `KIND/NAMESPACE/NAME` for a workload
 
     @property
     def has_nodes(self) -> bool:
+        """Whether this is a node, a zone or a pool, rather than a pod or a workload."""
         return self.noun in _NODE_GROUPS
 
     @property
@@ -41,7 +42,7 @@ class Selected(NamedTuple):
 
 
 def parse_selection(text: str) -> Selected:
-    """Read a text such as `node:NAME`. Raises `Invalid`."""
+    """Parse a text such as `node:NAME` or `pod:NAMESPACE/NAME`. Raises `Invalid` if it has no such form."""
     noun, _, name = text.partition(":")
     is_name = 0 < len(name) <= _MAX_LENGTH and name.isprintable()
     if not is_name or noun not in _SLASHES or name.count("/") < _SLASHES[noun]:
@@ -51,12 +52,12 @@ def parse_selection(text: str) -> Selected:
 
 
 def find_summary(state: SimulationState, key: ObjectKey) -> WorkloadSummary | None:
-    """Return the top-level owner with this key. A pod without a controller is its own."""
+    """Return the summary of the top-level owner with this key, or None. A pod without a controller is its own."""
     return summarize_workloads(state, key[1]).get(key)
 
 
 def list_selected_nodes(state: SimulationState, selection: Selected) -> list[Node]:
-    """Raises `Invalid` for a pod or a workload."""
+    """Return the selected node, or the nodes of the zone or pool, by name. Raises `Invalid` for a pod or a workload."""
     if not selection.has_nodes:
         raise Invalid("must be a node, a zone or a pool", "selected")
     get_group = _NODE_GROUPS[selection.noun]

@@ -35,9 +35,10 @@ from scheduler.services.trials.tries import try_change
 
 @past_view
 def show_dock(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Render the dock of `?select=`. `?workload=` is the owner of a pod that may exist only in a forecast.
+    """Render the dock of `?select=`, at the event that the page shows.
 
-    With `?wait=`, a waiting pod gets its diagnosis. With `?hides_answers=`, it gets no reason at all.
+    `?workload=` is the owner of a pod that may exist only in a forecast. With `?wait=`, a waiting pod gets its
+    diagnosis. With `?hides_answers=`, it gets no reason at all.
     """
     selection, owner = _read_selection(request)
     seq = read_at_seq(request, cluster, SHOWN) or cluster.seq
@@ -55,19 +56,22 @@ def show_dock(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         cluster,
         dock=dock,
         **_explain_wait(request, shown, dock),
-        **_locate_cycle(shown, dock),
+        **_build_cycle_link(shown, dock),
         selection=selection,
         selected=":".join(selection),
         url=get_object_url(cluster, dock.key) if dock.key else "",
         pod_url=get_object_url(cluster, dock.pod) if dock.pod else "",
-        room_url=_locate_room(cluster, dock),
+        room_url=_build_room_url(cluster, dock),
         pods_by_node=json.dumps(dock.pods_by_node),
         may_try=may_try(request, cluster),
     )
 
 
 def _explain_wait(request: HttpRequest, cluster: Cluster, dock: Dock) -> dict[str, Any]:
-    """Return the context of a waiting pod. In its own dock, the first sentence becomes the heading."""
+    """Return the template context that says why `dock.waiting` waits, or {} if it is None or answers are hidden.
+
+    If that pod itself is selected, the first sentence becomes the heading's `predicate`.
+    """
     if dock.waiting is None or request.GET.get("hides_answers"):
         return {}
     wait, statement = load_wait(cluster, dock.waiting, is_diagnosed=take_wait(request))
@@ -76,7 +80,8 @@ def _explain_wait(request: HttpRequest, cluster: Cluster, dock: Dock) -> dict[st
     return {"wait": wait, "predicate": statement.predicate, "reason": statement.rest}
 
 
-def _locate_cycle(cluster: Cluster, dock: Dock) -> dict[str, Any]:
+def _build_cycle_link(cluster: Cluster, dock: Dock) -> dict[str, Any]:
+    """Return the template context with the URL and number of the selected pod's last cycle, or {} without one."""
     number = find_pod_cycle(cluster, cluster.seq, format_name(dock.pod)) if dock.pod else None
     if number is None:
         return {}
@@ -87,6 +92,7 @@ def _locate_cycle(cluster: Cluster, dock: Dock) -> dict[str, Any]:
 
 
 def _read_selection(request: HttpRequest) -> tuple[Selected, ObjectKey | None]:
+    """Return what `?select=` names, and the key in `?workload=` or None. Raises `Http404` if either is malformed."""
     try:
         selection = parse_selection(request.GET.get("select", ""))
         if owner := request.GET.get("workload"):
@@ -96,7 +102,8 @@ def _read_selection(request: HttpRequest) -> tuple[Selected, ObjectKey | None]:
     return selection, None
 
 
-def _locate_room(cluster: Cluster, dock: Dock) -> str:
+def _build_room_url(cluster: Cluster, dock: Dock) -> str:
+    """Return the URL that says how many more replicas of the dock's workload would fit, or "" if it has none."""
     if dock.workload is None or not dock.counts_room:
         return ""
     kind, namespace, name = dock.workload
@@ -108,7 +115,10 @@ def _locate_room(cluster: Cluster, dock: Dock) -> str:
 
 @require_POST
 def evict_anyway(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Finish the blocked drain of the posted `edit`, which must still be the latest, as a further edit."""
+    """Finish the blocked drain of the posted `edit` with a further edit that ignores budgets, and redirect.
+
+    If that is not the latest edit, or no budget blocks it, only show an error.
+    """
     require_write_access(request, "scheduler.delete_pod", "pods")
     row = cluster_or_404(cluster)
     log = load_edits(row.pk, row.seq)

@@ -16,9 +16,11 @@ from scheduler.selectors.past import rows_of
 
 
 def load_wait(cluster: Cluster, pod: Pod, *, is_diagnosed: bool) -> tuple[Wait, Statement]:
-    """Return why a pod waits, and that text in parts. Call this outside `store.reading`.
+    """Return why a pod waits, and the same text split into its first sentence and the rest.
 
-    The queue and the last attempt tell without a dry run. A diagnosis may take one of the whole queue.
+    Without `is_diagnosed`, the reason comes only from the queue and the last attempt. With it, the pod page's diagnosis
+    and the number of fitting nodes are added, which may take a dry run of the whole queue. Call this outside
+    `store.reading`.
     """
     records = load_attempts(cluster, pod.key)
     last = Last(records[0], load_evidence(cluster, records[0])) if records else None
@@ -44,6 +46,7 @@ def load_wait(cluster: Cluster, pod: Pod, *, is_diagnosed: bool) -> tuple[Wait, 
 
 
 def _describe_fit(fit: PodFit) -> str:
+    """Return a phrase such as "would fit on 2 of 5 nodes now", or one with the error that prevented the count."""
     if fit["error"]:
         return f"could not be evaluated: {fit['error']}"
     feasible = f"{fit['feasible']:,}" if fit["feasible"] else "none"

@@ -13,12 +13,12 @@ ABSENT = "is not in the cluster at this step."
 
 
 def describe_request(resource: str, amount: int) -> str:
-    """Return `500m cpu`, or `2Gi` for memory."""
+    """Return an amount with its resource, such as `500m cpu`. Memory has only the amount, such as `2Gi`."""
     return format_resource(resource, amount) if resource == MEMORY else describe_amount(resource, amount)
 
 
 def describe_unreadiness(state: SimulationState, pod: Pod) -> str:
-    """Return the status of a pod that is not ready, or else ""."""
+    """Return "" for a ready pod, "not ready" for another Running one, or else its STATUS as kubectl shows it."""
     if is_ready(state, pod):
         return ""
     status = format_status(report_pod(state, pod))

@@ -1,4 +1,4 @@
-"""The changes behind Scale, Restart pods, Delete and Schedule one more."""
+"""Builds the edits that the buttons Scale, Restart pods, Delete and Schedule one more make."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -30,12 +30,14 @@ _MAX_STEM = 240  # leaves room for a suffix in a name of 253 characters
 
 
 def build_scaling(key: ObjectKey, replicas: int | None) -> TriedChange:
+    """Return a change that scales the workload to `replicas`. Raises `Invalid` if that is None."""
     if replicas is None:
         raise Invalid("is required", "replicas")
     return TriedChange(partial(_scale_workload, key, replicas), Purpose())
 
 
 def build_restart(key: ObjectKey) -> TriedChange:
+    """Return a change that restarts the workload's pods, as `kubectl rollout restart` does."""
     name = format_name(key)
     purpose = Purpose(
         f"Restart {name}", summary=f"Started a restart of `{name}`", finished_summary=f"Restarted `{name}`"
@@ -44,7 +46,10 @@ def build_restart(key: ObjectKey) -> TriedChange:
 
 
 def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> TriedChange:
-    """Return the pod's deletion, which is titled as forced if its node is not ready in the `shown` state."""
+    """Return a change that deletes the pod at once. Raises `Invalid` if the key is not a pod's.
+
+    It is titled as forced if the pod's node is not ready in the `shown` state.
+    """
     if key[0] != "Pod":
         raise Invalid("must be a pod", "selected")
     is_forced = shown is not None and (pod := shown.pod(format_name(key))) and needs_forced_deletion(shown, pod)
@@ -54,7 +59,10 @@ def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> Tried
 
 
 def build_one_more(state: Simulation, key: ObjectKey, *, may_add_pods: bool) -> tuple[TriedChange, ObjectKey | None]:
-    """Return the change that asks for one more pod and, if it adds a copy itself, the key of that. Raises `Refused`."""
+    """Return a change that adds one pod to the workload, and the new pod's key if it is a copy, or else None.
+
+    It scales the workload up if it can. A copy requires `may_add_pods`. Raises `Refused` if neither is possible.
+    """
     offers = _require_offers(state, key)
     if offers.can_add_replica and offers.replicas is not None:
         return build_scaling(key, offers.replicas + 1), None
@@ -68,12 +76,14 @@ def build_one_more(state: Simulation, key: ObjectKey, *, may_add_pods: bool) -> 
 
 
 def _require_offers(state: Simulation, key: ObjectKey) -> Offers:
+    """Return the edits that the workload's dock offers, or raise `Refused` if the workload is not found."""
     if workload := find_summary(state, key):
         return decide_offers(state, workload)
     raise Refused(f"Workload {format_name(key)} not found.")
 
 
 def _scale_workload(key: ObjectKey, replicas: int, state: Simulation, _: LoadFacts) -> Sequence[Event]:
+    """Set the workload's replicas and return the events. Raises `Refused` if it or its HPA does not allow that."""
     offers = _require_offers(state, key)
     if offers.replicas is None:
         raise Refused(offers.refusal)
@@ -83,6 +93,10 @@ def _scale_workload(key: ObjectKey, replicas: int, state: Simulation, _: LoadFac
 
 
 def _restart_pods(key: ObjectKey, state: Simulation, _: LoadFacts) -> Sequence[Event]:
+    """Annotate the workload's pod template for a restart, and return the events.
+
+    Raises `Refused` if its dock does not offer a restart.
+    """
     offers, workload = _require_offers(state, key), get_workload(state, key)
     if workload is None or not offers.can_restart:
         raise Refused(f"The pods of {format_name(key)} cannot be restarted here.")
@@ -90,7 +104,10 @@ def _restart_pods(key: ObjectKey, state: Simulation, _: LoadFacts) -> Sequence[E
 
 
 def _mark_restart(workload: AnyWorkload, at_us: int, manifest: Manifest) -> Manifest:
-    """The clock may not have moved since the last restart, and the same time would change nothing."""
+    """Return the manifest with the restart annotation for the time `at_us` in its pod template.
+
+    If it has that time already, use one second later, because the same time would restart nothing.
+    """
     marked = merge_patch(manifest, {"spec": build_restart_patch(workload, at_us)["spec"]})
     if marked == manifest:
         return merge_patch(manifest, {"spec": build_restart_patch(workload, at_us + SECOND_US)["spec"]})
@@ -98,6 +115,7 @@ def _mark_restart(workload: AnyWorkload, at_us: int, manifest: Manifest) -> Mani
 
 
 def _name_copy(state: Simulation, original: ObjectKey) -> ObjectKey:
+    """Return the first unused key with a name like `NAME-copy-1`, for a copy of the pod `original`."""
     kind, namespace, name = original
     stem = name.partition("-copy-")[0][:_MAX_STEM].rstrip("-.")
     keys = ((kind, namespace, f"{stem}-copy-{number}") for number in count(1))
@@ -105,6 +123,10 @@ def _name_copy(state: Simulation, original: ObjectKey) -> ObjectKey:
 
 
 def _copy_pod(original: ObjectKey, name: str, state: Simulation, _: LoadFacts) -> Sequence[Event]:
+    """Add an unscheduled copy of the pod `original` as `name`, and return the events.
+
+    Raises `Refused` if the original is gone.
+    """
     if state.cluster.get(*original) is None:
         raise Refused(f"Pod {format_name(original)} not found.")
     manifest = merge_patch(reset_pod(state.get_manifest(original)), {"metadata": {"name": name}})

@@ -42,9 +42,10 @@ _WAITING = "Without a node"
 def present_workload(
     state: Simulation, key: ObjectKey, drawn_owner: ObjectKey | None = None, cluster_id: int = 0
 ) -> Dock:
-    """`key` is a workload's or a pod's. `drawn_owner` is the picture's workload of a pod that the state may lack.
+    """Return the dock of the workload or pod `key`. A pod that has an owner and does not wait gets its owner's dock.
 
-    With `cluster_id`, subsets and nodes have the colours and short names of that cluster's run.
+    If the state lacks the pod, the dock is that of `drawn_owner`, the workload to which the picture assigns it. With
+    `cluster_id`, subsets and nodes have the colours and short names of that cluster's run.
     """
     pod = state.pod(format_name(key)) if key[0] == "Pod" else None
     if key[0] == "Pod" and pod is None:
@@ -74,7 +75,10 @@ def present_workload(
 
 
 def _choose_waiting(state: Simulation, workload: WorkloadSummary) -> Pod | None:
-    """Prefer a pod that has failed, and then the last in the queue, which gets what the others leave."""
+    """Return the Pending pod whose wait the workload's dock explains, or None if it has none.
+
+    Prefer a queued pod that has had an attempt, and then the last in the queue, which gets what the others leave.
+    """
     queued = [entry for pod in workload.pending if (entry := state.queued(pod.key))]
     if not queued:
         return next(iter(workload.pending), None)
@@ -82,6 +86,7 @@ def _choose_waiting(state: Simulation, workload: WorkloadSummary) -> Pod | None:
 
 
 def _present_absent_pod(state: Simulation, key: ObjectKey, owner: ObjectKey | None, cluster_id: int) -> Dock:
+    """Return a dock that says the pod is not in the cluster. It is the dock of `owner`, if that workload exists."""
     if owner is None or owner[0] == "Pod" or find_summary(state, owner) is None:
         return Dock(format_name(key), ABSENT)
     dock = present_workload(state, owner, cluster_id=cluster_id)
@@ -90,22 +95,28 @@ def _present_absent_pod(state: Simulation, key: ObjectKey, owner: ObjectKey | No
 
 
 def _present_single_pod(state: Simulation, pod: Pod) -> Dock:
+    """Return the dock of a pod on its own: its status, its node and its facts."""
     status = describe_unreadiness(state, pod) or "ready"
     place = f" on {pod.node_name}" if pod.node_name else ""
     return Dock(pod.key, f"is **{status}**{place}.", get_key("Pod", pod), _list_pod_facts(state, pod))
 
 
 def _describe_stuck_pod(state: Simulation, pod: Pod) -> str:
+    """Return why a Terminating pod cannot stop on its failed node, as plain text, or "" for any other pod."""
     return strip_markup(explain_stuck_pods(state, [pod])) if pod.is_terminating and never_stops(state, pod) else ""
 
 
 def _format_own_rules(state: Simulation, pod: Pod) -> list[str]:
-    """A bare pod has a list of its own. Another has the rules of its spec, which may be of an older template."""
+    """Return a pod's kind, requests and scheduling rules, as short texts.
+
+    A bare pod is described as a workload. Another has the rules of its own spec, which may be of an older template.
+    """
     family = get_families(state).by_owner.get(get_key("Pod", pod))
     return _format_rules(list_rules(state, family) if family else [Rule(KIND, "Pod"), *read_pod_rules(pod)])
 
 
 def _format_rules(rules: list[Rule]) -> list[str]:
+    """Return the rules as short texts, with no label before the requests."""
     return format_rules(rule._replace(label="") if rule.label == REQUESTS else rule for rule in rules)
 
 
@@ -116,21 +127,25 @@ _POD_FACTS: dict[str, Callable[[Simulation, Pod], str]] = {
 
 
 def _list_pod_facts(state: Simulation, pod: Pod, omit: Collection[str] = ()) -> list[str]:
-    """Return the facts that a pod has. A dock names those that it omits, so that a new fact appears in each."""
+    """Return the pod's texts from `_POD_FACTS`, apart from empty ones and those named in `omit`."""
     return [text for name, describe in _POD_FACTS.items() if name not in omit and (text := describe(state, pod))]
 
 
 def _present_owner(state: Simulation, workload: WorkloadSummary, selected: Pod | None, cluster_id: int) -> Dock:
+    """Return a workload's dock, with its health, its facts and the lists of its pods.
+
+    The `selected` pod is listed even if it is finished or Terminating, and why it is stuck leads the facts.
+    """
     pods = list(workload.pods)
     if selected and not is_active(selected):
         pods.append(selected)
-    lists = _list_pods(state, workload, pods, selected.key if selected else "", cluster_id)
+    lists = _build_pod_lists(state, workload, pods, selected.key if selected else "", cluster_id)
     pod_facts = _list_pod_facts(state, selected, omit=("rules",)) if selected else []  # the owner has those
     return Dock(
         format_name(workload.key),
         write_predicate(workload),
         workload.key,
-        [*pod_facts, *_list_facts(state, workload)],
+        [*pod_facts, *_iterate_workload_facts(state, workload)],
         [listed for listed, _ in lists],
         subset_colours={listed.title: colour for listed, colour in lists},
         is_stored=workload.key in workload.members,
@@ -138,7 +153,8 @@ def _present_owner(state: Simulation, workload: WorkloadSummary, selected: Pod |
     )
 
 
-def _list_facts(state: Simulation, workload: WorkloadSummary) -> Iterator[str]:
+def _iterate_workload_facts(state: Simulation, workload: WorkloadSummary) -> Iterator[str]:
+    """Yield short texts: the workload's kind, requests and rules, "paused" if it is, and the range of its HPA."""
     family = get_families(state).by_owner.get(workload.key)
     yield from _format_rules(list_rules(state, family)) if family else [api_kind(workload.key[0])]
     stored = workload.members.get(workload.key)
@@ -149,10 +165,13 @@ def _list_facts(state: Simulation, workload: WorkloadSummary) -> Iterator[str]:
         yield f"HPA {spec.min_replicas:,} to {spec.max_replicas:,}"
 
 
-def _list_pods(
+def _build_pod_lists(
     state: Simulation, workload: WorkloadSummary, pods: Sequence[Pod], selected: str, cluster_id: int
 ) -> list[tuple[DockList, int]]:
-    """Return each list with its colour. Unready pods come first, and the selected one is never left out."""
+    """Return the pods in lists by subset, or else by new and old version, or else by zone, each list with its colour.
+
+    Unready pods come first. Long lists are cut short, but the pod whose key is `selected` is never left out.
+    """
     if not pods:
         return []
     zones = {node.name: get_zone(node) for node in list_nodes(state)}
@@ -183,7 +202,10 @@ def _list_pods(
 
 
 def _group_by_zone(pods: list[Pod], zones: dict[str, str]) -> dict[str, list[Pod]]:
-    """`zones` has each node's. Without several zones, there is one group, which has no title."""
+    """Group the pods by the zone that `zones` gives their node. Pods without a node or a zone get groups of their own.
+
+    If the cluster has fewer than two zones, there is one group, whose title is "".
+    """
     names = sorted(set(filter(None, zones.values())))
     if len(names) < 2:
         return {"": pods}
@@ -191,7 +213,10 @@ def _group_by_zone(pods: list[Pod], zones: dict[str, str]) -> dict[str, list[Pod
 
 
 def _group_pods(pods: list[Pod], titles: Iterable[str], get_title: Callable[[Pod], str]) -> dict[str, list[Pod]]:
-    """The groups of `titles` come first. Empty ones stay if there is room."""
+    """Group the pods by `get_title`, with the groups of `titles` first.
+
+    Empty groups are dropped if there are more groups than the dock has columns.
+    """
     groups = defaultdict[str, list[Pod]](list, {title: [] for title in titles})
     for pod in pods:
         groups[get_title(pod)].append(pod)
