@@ -23,9 +23,13 @@ _QUESTIONS = frozenset({"_hints", "_preview", "_check"})  # an admin form posts 
 
 
 class AdminPage:
-    """`has_past` says whether the page is about a cluster's state, and can show that of an earlier event."""
+    """The admin page that a request is for.
+
+    `has_past` says whether it is about a cluster's state, and can show that of an earlier event.
+    """
 
     def __init__(self, request: HttpRequest, view: Any, object_id: str) -> None:
+        """Classify the page by its route and by the ModelAdmin of `view`. `object_id` is from the URL, or ""."""
         assert request.resolver_match is not None
         self._request, self._object_id, self._route = request, unquote(object_id), request.resolver_match.view_name
         self._admin: Any = getattr(view, "model_admin", None)
@@ -34,7 +38,11 @@ class AdminPage:
         self.has_past = is_of_state and self._kind in ("changelist", "add", "change", "delete")
 
     def names_moment(self) -> bool:
-        """A form posted without `rewind` edits the latest state. On another app's list, `at` may be a filter."""
+        """Return whether the request names an event to go back to, with `?at=` or the posted field `rewind`.
+
+        A form posted without `rewind` edits the latest state. A page without a past also needs `?cluster=`, and a model
+        without a field `at`, for which that would be a filter.
+        """
         request = self._request
         if not self.has_past:
             is_field = hasattr(getattr(self._admin, "model", None), "at")
@@ -44,6 +52,10 @@ class AdminPage:
         return bool(request.GET.get("at")) and (request.method != "POST" or self._kind == "changelist")
 
     def find_cluster(self) -> Cluster:
+        """Return the cluster of the page's object, or else the request's current cluster, freshly loaded.
+
+        Raises `Http404` if there is none or `?cluster=` names another, and `BadRequest` if the form is for another.
+        """
         request = self._request
         cluster = self._find_object_cluster() or find_current_cluster(request)
         if cluster is None:
@@ -56,6 +68,10 @@ class AdminPage:
         return Cluster.objects.get(pk=cluster.pk)
 
     def _find_object_cluster(self) -> Cluster | None:
+        """Return the cluster of the page's object, or None if the page has no past or no such object.
+
+        The object's ID is a row's, or begins with `CLUSTER:`. Raises `Http404` if the user sees no such cluster.
+        """
         if not self.has_past or not self._object_id:
             return None
         name, has_name, _ = self._object_id.partition(":")
@@ -68,6 +84,10 @@ class AdminPage:
         return cluster
 
     def choose_moment(self, past: Cluster, refusal: str) -> AdminMoment:
+        """Return how this page treats the event of `past`: whether it shows that state, and whether from past tables.
+
+        `refusal` is why nothing can be saved there, or "".
+        """
         if not self.has_past:
             return AdminMoment(past, is_shown=self._route in ("admin:index", "admin:app_list"), refusal=refusal)
         if can_list_past(past):
@@ -76,7 +96,10 @@ class AdminPage:
         return AdminMoment(past, is_shown=is_read_from_log, is_too_large=True, refusal=refusal)
 
     def filter_list(self, cluster: Cluster) -> None:
-        """Hide the moment's cluster from a list that would take it for an invalid filter, or make it the filter."""
+        """Rewrite the query string of a change list, so that a list with a past is filtered by `cluster`.
+
+        `?cluster=` is removed from such a list, and from any that would take it for an invalid filter.
+        """
         if self._kind != "changelist":
             return
         query = self._request.GET.copy()
@@ -88,6 +111,7 @@ class AdminPage:
         self._request.META["QUERY_STRING"] = query.urlencode()
 
     def is_save(self) -> bool:
+        """Return whether the request is a POST that may write, unlike a preview, a check or an unconfirmed action."""
         fields = self._request.POST
         if self._request.method != "POST":
             return False
@@ -97,6 +121,7 @@ class AdminPage:
         return not takes_questions or _QUESTIONS.isdisjoint(fields)
 
     def _is_unconfirmed(self, action: str) -> bool:
+        """Return whether the admin action asks for a confirmation that this request does not have yet."""
         method = getattr(self._admin, action, None)
         if action == "delete_selected" and method is None:  # Django's own
             return not self._request.POST.get("post")
@@ -113,7 +138,10 @@ class AdminPage:
         return reverse(self._route, args=(build_object_id(past.name, row.object_key),), query=self._request.GET)
 
     def translate_selection(self, cluster: Cluster) -> None:
-        """After going back, every ticked row is stored. Replace the IDs that only past lists know."""
+        """Replace the IDs that only past lists know, among the request's ticked rows, with those of the stored rows.
+
+        Call this after going back, when every ticked row is stored.
+        """
         ticked = self._request.POST.getlist(ACTION_CHECKBOX_NAME)
         if not any(is_derived_id(parse_whole_number(text)) for text in ticked):
             return

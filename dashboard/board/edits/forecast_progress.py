@@ -22,10 +22,15 @@ class ForecastProgress:
     """A progress callback. It raises `Refused` after a later edit or an undo, unless `cluster` is of a past event."""
 
     def __init__(self, cluster: Cluster, edit: Edit) -> None:
+        """Begin to count the steps of the forecast of `edit`. Edits after `cluster.seq` supersede it."""
         self._cluster, self._key = cluster, (cluster.pk, cluster.created, edit.first_seq)
         self._give_way, self._played, self._checked = GivingWay(), 0, monotonic()
 
     def __call__(self, stage: str, done: int, total: int) -> None:
+        """Count one engine step, and give way to other requests.
+
+        At intervals, publish the count in `played_steps`, and raise `Refused` if the edit has been superseded.
+        """
         self._give_way(stage, done, total)
         self._played += 1
         if monotonic() - self._checked < _CHECK_SECONDS:
@@ -36,6 +41,7 @@ class ForecastProgress:
             raise Refused("the cluster was edited again.")
 
     def _is_superseded(self) -> bool:
+        """Return whether an edit that is not inert has followed since the cluster was read, or this one was undone."""
         cluster = self._cluster
         if list_effective_commands([mark for mark in load_edit_marks(cluster.pk) if mark.first_seq > cluster.seq]):
             return True

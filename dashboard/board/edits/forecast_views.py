@@ -28,6 +28,7 @@ from scheduler.what_if.forecast.report import complete_result, list_effects
 
 @require_POST
 def switch_draws(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Turn on the cluster's keyed draws, and redirect to the `next` page with a message."""
     require_write_access(request)
     row = cluster_or_404(cluster)
     switch = partial(use_keyed_draws, row.pk, request.user.get_username())
@@ -36,7 +37,10 @@ def switch_draws(request: HttpRequest, cluster: str) -> HttpResponseBase:
 
 @past_view
 def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
-    """Compare the ends of Run with and without the edits from event `since` on, or else with and without all."""
+    """Render a comparison of the ends of Run with and without the edits from event `?since=` on, or else all edits.
+
+    If an edit cannot be forecast, redirect to the comparison of the states before and after the edits.
+    """
     log, since = get_edit_log(request, cluster, cluster.seq), read_number(request, "since", 0)
     edits = forecasts.list_edits_since(cluster, since, cluster.seq)
     if not edits:

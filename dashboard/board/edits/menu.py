@@ -22,51 +22,48 @@ from scheduler.what_if.edit_outcome import EditOutcome
 
 
 class _Result(NamedTuple):
-    """What came or would come of an edit. `skipped` counts the later edits that its forecast skips."""
+    """What came or would come of an edit."""
 
     outcome: EditOutcome | None = None
     sentence: str = ""
-    skipped: int = 0
+    skipped: int = 0  # the number of later edits that its forecast skips
 
 
 class _Entry(NamedTuple):
-    """`undo_target` is the value of `to` that the button `undo_label` posts, and `undo_note` what else it takes."""
+    """An edit as the menu lists it."""
 
     edit: ListedEdit
     time: str
-    sentence: str
+    sentence: str  # its result
     markers: list[Marker]
-    undo_label: str
-    undo_target: str
-    undo_note: str
+    undo_label: str  # of its Undo button, or "" without one
+    undo_target: str  # the value of `to` that the button posts
+    undo_note: str  # what else the button takes back
 
 
 @dataclass(frozen=True)
 class EditMenu:
-    """The start's mark follows the first `before_start` entries. That is None if the start is not among them.
-
-    `markers` are the button's; until the next step, the status line has them.
-    Reset and Compare all go by the snapshot if they have nothing after the start.
-    Undo acts on the latest state, whose last edit begins at `seen_edit`. In the past, it may be `later`.
-    """
+    """What the edits menu shows and offers."""
 
     entries: list[_Entry]
-    markers: list[Marker]
-    before_start: int | None
-    can_be_start: bool
-    reset_target: str
-    compared_since: int
-    is_imported: bool
-    seen_edit: int = 0
-    later: _Entry | None = None
-    is_start_chosen: bool = False
+    markers: list[Marker]  # on the menu's button; until the next step, the status line has them instead
+    before_start: int | None  # how many entries precede the start, or None if the start is not listed
+    can_be_start: bool  # whether to offer Make this the start
+    reset_target: str  # "start", "snapshot" if nothing follows the start, or "" if there is nothing to reset
+    compared_since: int  # the event from which Compare all takes edits, or 0 to compare with the snapshot
+    is_imported: bool  # whether the snapshot is that of an import or a mirror
+    seen_edit: int = 0  # the first event of the latest state's last edit, because Undo acts on that state
+    later: _Entry | None = None  # in the past, that edit if it is yet to come
+    is_start_chosen: bool = False  # whether a user has made it the start
 
     @property
     def key(self) -> str:
+        """A short hash of the menu's contents, which changes when they do."""
         return sha256(repr(self).encode()).hexdigest()[:16]
 
 
 def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
+    """Return the menu of the edits in `log`: their entries, the start's place, and what Reset and Compare all do."""
     entries, results = _list_entries(cluster, log) if log.edits else ([], {})
     latest = results.get(log.change_rows[-1].first_seq, _Result()) if log.change_rows else _Result()
     before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
@@ -94,7 +91,10 @@ def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
 
 
 def build_past_menu(cluster: Cluster, log: EditLog, latest: EditLog) -> EditMenu:
-    """Return the menu of an earlier `log`. An edit that the `latest` one does not list has no Undo."""
+    """Return the menu of an earlier `log`, whose Undo buttons act on the `latest` one.
+
+    An edit that `latest` does not list has no Undo.
+    """
     menu = build_edit_menu(cluster, log)
     standing = {edit.first_seq: edit for edit in latest.edits}
     entries = []
@@ -109,7 +109,7 @@ def build_past_menu(cluster: Cluster, log: EditLog, latest: EditLog) -> EditMenu
 
 
 def read_latest_result(cluster: Cluster, log: EditLog) -> _Result:
-    """Return what the menu says of the latest change."""
+    """Return the saved outcome or forecast of the latest change, with its sentence. It is empty if there is none."""
     if not log.change_rows:
         return _Result()
     row, seq = log.change_rows[-1], log.state_seq
@@ -120,10 +120,14 @@ def read_latest_result(cluster: Cluster, log: EditLog) -> _Result:
 
 
 def _join_commands(cluster: Cluster, log: EditLog, entries: list[_Entry], before_start: int) -> list[_Entry]:
-    """Show the edits of one kubectl command as one, although a run came between them. The start divides them."""
+    """Return the entries with the successive parts of each kubectl or Helm command merged into one.
+
+    Parts on either side of the start, which follows the first `before_start` entries, stay apart.
+    """
     commands = {row.first_seq: row for row in log.rows if row.session}
 
     def identify_command(place: int) -> object:
+        """Return a grouping key for the entry at `place`: its session and side of the start, or else `place` itself."""
         row = commands.get(entries[place].edit.first_seq)
         return (row.session, place < before_start) if row else place
 
@@ -151,7 +155,7 @@ def _is_imported(cluster: Cluster) -> bool:
 
 
 def _list_entries(cluster: Cluster, log: EditLog) -> tuple[list[_Entry], dict[int, _Result]]:
-    """Return the entries, and their results by the first event of their edits."""
+    """Return a menu entry for each listed edit, and the edits' results by their first events."""
     lineage = store.lineage(cluster.pk, log.state_seq)
     ends, end_seq = {}, log.state_seq  # the last event at which each edit was the latest that is not inert
     for edit in reversed(log.edits):
@@ -175,7 +179,11 @@ def _list_entries(cluster: Cluster, log: EditLog) -> tuple[list[_Entry], dict[in
 
 
 def _read_result(cluster: Cluster, row: Edit, played: tuple[int, int] | None) -> _Result:
-    """`played` is the time and event that the run reached with the edit as the latest, or None without a step."""
+    """Return the edit's saved outcome, or else its saved forecast, with a sentence. It is empty if it has neither.
+
+    `played` is the time and event that the run reached with the edit as the latest, or None without a step. Once that
+    is the forecast's end, the sentence says what happened, and no longer what would.
+    """
     if not row.outcome and row.forecast is None:
         return _Result()
     outcome = screen_outcome(cluster, row)
@@ -193,6 +201,10 @@ def _read_result(cluster: Cluster, row: Edit, played: tuple[int, int] | None) ->
 
 
 def _describe_undo(log: EditLog, edit: ListedEdit, *, is_removable: bool) -> tuple[str, str, str]:
+    """Return the label of an edit's Undo button, the value of `to` that it posts, and a note on what else it does.
+
+    With `is_removable`, it takes back only this edit, and otherwise the later ones too.
+    """
     steps = "Also takes back the steps after it." if log.is_stepped else ""
     if is_removable:
         return "Undo", f"only-{edit.first_seq}", steps

@@ -17,7 +17,11 @@ from scheduler.services.writing.edit_marks import get_snapshot_seq
 
 
 def restore(cluster_id: int, target: str, seen_edit: int, actor: str) -> str:
-    """Go back to a target of `restore_state`, and return a sentence about it. Raises `Refused`."""
+    """Undo, redo or reset as `target` says, and return a sentence about it. `restore_state` lists the targets.
+
+    `seen_edit` is the first event of the last edit that the user saw. Raises `Refused` if that is no longer the last,
+    or if there is nothing to undo.
+    """
     cluster = Cluster.objects.get(pk=cluster_id)
     log = load_edits(cluster_id, cluster.seq)
     seen_logs = [log]
@@ -57,6 +61,10 @@ def move_start(cluster_id: int, seq: int | None) -> str:
 
 
 def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
+    """Undo what `target` names ("last", "only-SEQ" or "from-SEQ"), offer Redo, and return a sentence about it.
+
+    Raises `Refused` if it names no listed edit.
+    """
     scope, _, first_seq = target.partition("-")
     named = (listed for listed in log.edits if str(listed.first_seq) == first_seq)
     edit = log.undone_first if target == "last" else next(named, None)
@@ -77,6 +85,10 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
 
 
 def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> str:
+    """Take the cluster back to event `seq`, offer Undo, and return a sentence on the edits removed and kept.
+
+    Raises `Refused` if nothing has followed that event.
+    """
     if seq >= log.state_seq:
         raise Refused("Nothing to undo.")
     kept = load_edits(cluster.pk, seq).standing

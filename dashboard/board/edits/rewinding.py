@@ -39,22 +39,27 @@ _Respond = Callable[[], HttpResponseBase]
 
 
 class RewindMiddleware(MiddlewareMixin):
-    """It calls the view itself, so it must come after all middleware that checks a request."""
+    """Shows and saves forms and admin pages at a past event.
+
+    It calls the view itself, so it must come after all middleware that checks a request.
+    """
 
     def process_view(self, request: HttpRequest, view: Any, args: Any, kwargs: Any) -> HttpResponseBase | None:
+        """Return the response to a form or admin page that asks for a past event, or None for other requests."""
         respond = partial(_render_view, partial(view, request, *args, **kwargs))
         try:
             if request.resolver_match and request.resolver_match.namespace == "admin":
                 return _answer_admin(request, AdminPage(request, view, kwargs.get("object_id", "")), respond)
             if not _asks_to_rewind(request, view):
                 return None
-            _require_right_to_undo(request)
+            _require_write_permission(request)
             return _answer_form(request, cluster_or_404(kwargs["cluster"]), respond, is_save=request.method == "POST")
         except Cluster.DoesNotExist:  # no `process_exception` sees what is raised here
             raise Http404("This cluster was deleted.") from None
 
 
 def _asks_to_rewind(request: HttpRequest, view: Any) -> bool:
+    """Return whether the request gets a form with `?at=` or posts an edit with `rewind`, and its view allows it."""
     is_form = getattr(view, "is_past_form", False)
     if request.method != "POST":
         return is_form and bool(request.GET.get("at"))
@@ -64,12 +69,17 @@ def _asks_to_rewind(request: HttpRequest, view: Any) -> bool:
     return is_edit and bool(request.POST.get(_REWIND))
 
 
-def _require_right_to_undo(request: HttpRequest) -> None:
+def _require_write_permission(request: HttpRequest) -> None:
+    """Raise `PermissionDenied` unless the user may change clusters, which going back requires."""
     if not may_write(request.user):
         raise PermissionDenied(MAY_NOT)
 
 
 def _answer_form(request: HttpRequest, cluster: Cluster, respond: _Respond, *, is_save: bool) -> HttpResponseBase:
+    """Show the form at the past event that the request names or, with `is_save`, save it there as an edit.
+
+    `respond` calls the view. If no edit is possible there, return the refusal's response instead.
+    """
     at, head = _take_position(request, cluster)
     try:
         if is_save:
@@ -89,10 +99,14 @@ def _find_start(cluster: Cluster, at: int) -> int:
 
 
 def _answer_admin(request: HttpRequest, page: AdminPage, respond: _Respond) -> HttpResponseBase | None:
+    """Show or save an admin page at the event that the request names.
+
+    Return None if it names none, or the user may not use the admin. `respond` calls the view.
+    """
     if not page.names_moment() or not may_use_admin(request.user):
         return None
     if page.has_past and is_in_drawer(request):
-        _require_right_to_undo(request)
+        _require_write_permission(request)
         return _answer_form(request, page.find_cluster(), respond, is_save=page.is_save())
     cluster = page.find_cluster()
     at, head = _take_position(request, cluster)
@@ -102,7 +116,7 @@ def _answer_admin(request: HttpRequest, page: AdminPage, respond: _Respond) -> H
     page.filter_list(cluster)
     if not (page.has_past and moment.is_shown):
         return _keep_moment(respond(), moment.past)
-    _require_head(request)
+    _require_rewind_field(request)
     if page.is_save():
         return _save_in_admin(request, page, cluster, (at, head), respond)
     if moment.has_tables and request.method == "GET" and (address := page.locate_by_name(moment.past)):
@@ -112,7 +126,8 @@ def _answer_admin(request: HttpRequest, page: AdminPage, respond: _Respond) -> H
         return _keep_moment(respond(), moment.past)
 
 
-def _require_head(request: HttpRequest) -> None:
+def _require_rewind_field(request: HttpRequest) -> None:
+    """Raise `PermissionDenied` for a POST without the field `rewind`."""
     if request.method == "POST" and not request.POST.get(_REWIND):
         raise PermissionDenied("The past is read-only.")
 
@@ -130,11 +145,17 @@ def _judge_moment(request: HttpRequest, cluster: Cluster, at: int) -> tuple[int,
 def _save_in_admin(
     request: HttpRequest, page: AdminPage, cluster: Cluster, position: tuple[int, int], respond: _Respond
 ) -> HttpResponseBase:
+    """Save an admin form or action as an edit in the past, and return its response, or that of a refusal.
+
+    `position` is the event to go back to, and the latest event that the user saw. Raises `PermissionDenied`.
+    """
+
     def respond_with_stored_rows() -> HttpResponseBase:
+        """Give the ticked rows their stored IDs, and call the view."""
         page.translate_selection(cluster)
         return respond()
 
-    _require_right_to_undo(request)
+    _require_write_permission(request)
     at, head = position
     try:
         return _save_edit(request, cluster, at, head, respond_with_stored_rows)
@@ -143,16 +164,23 @@ def _save_in_admin(
 
 
 def _keep_moment(response: HttpResponseBase, past: Cluster) -> HttpResponseBase:
-    """Keep a redirect at the moment, unless it leads to another cluster, or this one is gone."""
+    """Return the response, with `?at=` set to the event of `past` if it redirects to the admin or this cluster's pages.
+
+    It stays as it is if the cluster has been deleted or renamed.
+    """
     address = response.get("Location") or ""
     is_related = address.startswith((reverse("admin:index"), past.get_absolute_url()))
     if is_related and Cluster.objects.filter(pk=past.pk, name=past.name).exists():
-        response["Location"] = _locate(address, past, past.seq)
+        response["Location"] = _set_moment(address, past, past.seq)
     return response
 
 
 def _take_position(request: HttpRequest, cluster: Cluster) -> tuple[int, int]:
-    """Return the event to go back to and the head that the user saw, and hide the position from the view."""
+    """Return the event to go back to and the latest event that the user saw.
+
+    Also set `request.past_cluster`, and remove the position from the query string, so that the view does not see it.
+    Raises `Http404` if the position is malformed or the log lacks that event.
+    """
     text = request.POST.get(_REWIND) or f"{request.GET['at']}-{cluster.seq}"
     at, head = map(parse_whole_number, text.partition("-")[::2])
     if not at or not head or at > cluster.seq:
@@ -168,15 +196,21 @@ def _take_position(request: HttpRequest, cluster: Cluster) -> tuple[int, int]:
 
 
 def _render_view(call_view: _Respond) -> HttpResponseBase:
+    """Call the view and return its response, rendered now if it is a lazy template response."""
     response = call_view()
     return response.render() if isinstance(response, SimpleTemplateResponse) else response
 
 
 def _save_edit(request: HttpRequest, cluster: Cluster, at: int, head: int, respond: _Respond) -> HttpResponseBase:
-    """Return the view's response. It leads to the new head, or stays in the past if nothing was saved."""
+    """Go back to event `at`, call the view so that its writes become an edit there, and return its response.
+
+    A redirect leads to the latest state, or stays at `at` if nothing was saved. Raises `Refused`, as when `head` is no
+    longer the latest event.
+    """
     response, has_written = HttpResponseBase(), False
 
     def change() -> None:
+        """Call the view, and record its response and whether it wrote any event."""
         nonlocal response, has_written
         start = store.identity_of(cluster.pk)
         response = respond()
@@ -193,11 +227,15 @@ def _save_edit(request: HttpRequest, cluster: Cluster, at: int, head: int, respo
             return JsonResponse({"first": 0, "last": 0})
         messages.info(request, "Nothing was changed.")
     if response.has_header("Location"):
-        response["Location"] = _locate(response["Location"], cluster, None if is_saved else at)
+        response["Location"] = _set_moment(response["Location"], cluster, None if is_saved else at)
     return response
 
 
-def _locate(address: str, cluster: Cluster, at: int | None) -> str:
+def _set_moment(address: str, cluster: Cluster, at: int | None) -> str:
+    """Return the address with its position replaced by `?at=`, or without a position if `at` is None.
+
+    With `at`, an address in the admin also gets `?cluster=` if it lacks that.
+    """
     parts = urlsplit(address)
     query = [(name, value) for name, value in parse_qsl(parts.query, keep_blank_values=True) if name not in _POSITION]
     if at is not None:
@@ -208,7 +246,10 @@ def _locate(address: str, cluster: Cluster, at: int | None) -> str:
 
 
 def _show_refusal(request: HttpRequest, cluster: Cluster, at: int, refusal: Refused) -> HttpResponseBase:
-    """Say why nothing was saved. If another try can succeed, offer one with the same input."""
+    """Return a 409 response that says why nothing was saved: JSON for the drawer, or else a page.
+
+    If another try can succeed, the page offers one with the same input.
+    """
     if is_in_drawer(request):
         return JsonResponse({"ok": False, "error": str(refusal), "head": cluster.seq}, status=409)
     vars(request)["past_cluster"] = as_of(cluster, at)

@@ -19,16 +19,19 @@ from scheduler.services.accounts.addresses import sanitize_redirect
 
 
 def get_next_url(request: HttpRequest, cluster: Cluster) -> str:
+    """Return the request's `next` address if it is a path on this site, or else that of the cluster's Problems page."""
     given = request.POST.get("next") or request.GET.get("next", "")
     return sanitize_redirect(given) or reverse("problems", args=(cluster.name,))
 
 
 @require_POST
 def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Go back `to` the "snapshot", the "start", the state before the "last" edit, or the one that was just "undone".
+    """Undo, redo or reset as the posted `to` says, and redirect with a message.
 
-    "from-SEQ" takes back the edit that begins at that event with all later ones, and "only-SEQ" repeats those.
-    "reversal" takes back the latest of these requests, or a move of the start.
+    `to` is the "snapshot", the "start", the state before the "last" edit, or the one that was just "undone". "from-SEQ"
+    takes back the edit that begins at that event with all later ones, and "only-SEQ" repeats the later ones. "reversal"
+    takes back the latest of these requests, or a move of the start.
+
     `edit` is the first event of the last edit that the user saw, so that nobody's newer edit is lost unseen.
     """
     require_write_access(request)
@@ -46,6 +49,7 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
 
 
 def _leave_past(address: str) -> str:
+    """Return the address without `at` and `upto`, so that it leads to the latest state."""
     parts = urlsplit(address)
     query = [pair for pair in parts.query.split("&") if pair.partition("=")[0] not in ("at", "upto")]
     return parts._replace(query="&".join(query)).geturl()
@@ -53,7 +57,7 @@ def _leave_past(address: str) -> str:
 
 @require_POST
 def make_start(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Make the event `at`, or else the latest, the one to which Restart and Reset return."""
+    """Make the posted event `at`, or else the latest, the one to which Restart and Reset return. Then redirect."""
     require_write_access(request)
     row, given = cluster_or_404(cluster), request.POST.get("at", "")
     seq = parse_whole_number(given)
@@ -68,6 +72,7 @@ def make_start(request: HttpRequest, cluster: str) -> HttpResponseBase:
 
 @cluster_view
 def offer_branch(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """Render the page that offers to edit a branch of a mirror. For any other cluster, redirect to the `next` page."""
     address = get_next_url(request, cluster)
     if not hasattr(cluster, "mirror"):
         return redirect(address)
