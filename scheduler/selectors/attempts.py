@@ -29,30 +29,26 @@ FIRST_SHOWN = PHASES.index("Pop")
 
 @dataclass
 class Attempt:
-    """A recomputed scheduling cycle with its log record and scores, for display.
-
-    `cycle` has run up to phase `reached`, an index into `PHASES`. `report` describes how it
-    was executed ({} if unknown). `results` are those that the user's own scheduler has reported.
-    """
+    """A recomputed scheduling cycle with its log record and scores, for display."""
 
     cycle: Cycle
     record: CycleRecord
-    reached: int
-    report: dict[str, Any] = field(default_factory=dict)
-    results: Results | None = None
+    reached: int  # the index in `PHASES` up to which `cycle` has run
+    report: dict[str, Any] = field(default_factory=dict)  # how the cycle was executed, or {} if that is unknown
+    results: Results | None = None  # those that the user's own scheduler has reported
 
     def shows(self, phase: str) -> bool:
+        """Return whether the cycle has reached `phase`."""
         return PHASES.index(phase) <= self.reached
 
     @property
     def is_open(self) -> bool:
+        """Whether the cycle has not finished yet."""
         return self.record.decision is None
 
     @property
     def lost(self) -> str:
-        """The error that prevents recomputing a cycle that originally had none, such as a removed plugin;
-        otherwise "".
-        """
+        """The error, such as a removed plugin, that prevents recomputing a cycle that originally had none, or ""."""
         recorded = self.record.decision
         return self.cycle.error if recorded is not None and recorded.outcome != "error" else ""
 
@@ -68,10 +64,12 @@ class Attempt:
 
     @cached_property
     def rule_groups(self) -> list[RuleGroup]:
+        """The rejected nodes, grouped by the rule that rejected them."""
         return group_by_rule(self.cycle)
 
     @cached_property
     def feasible_names(self) -> list[str]:
+        """The names of the nodes that passed the filters."""
         return self.trace.feasible
 
     def zone(self, at: int) -> str:
@@ -80,6 +78,7 @@ class Attempt:
 
     @cached_property
     def trace(self) -> Trace:
+        """The cycle's trace, which is built on first use."""
         return self.cycle.trace
 
     @property
@@ -100,6 +99,10 @@ class Attempt:
 
     @cached_property
     def raw(self) -> dict[str, Int64Array]:
+        """Each plugin's scores before normalization, by its name, computed if necessary.
+
+        It is {} if no nodes are scored, or after a `PluginError`, which also fails the cycle.
+        """
         if self.scores is not None:
             return dict(self.scores.raw)
         if self.cycle.scoring is None or not self.scored:
@@ -112,6 +115,10 @@ class Attempt:
 
     @cached_property
     def normalized(self) -> dict[str, Int64Array]:
+        """Each plugin's normalized scores, by its name, computed if necessary and without the plugins that failed.
+
+        It is {} if no nodes are scored, or after a `PluginError`, which also fails the cycle.
+        """
         if self.scores is not None:
             return dict(self.scores.normalized)
         try:
@@ -128,13 +135,12 @@ class Attempt:
         return self.cycle.scores if self.scored else None
 
     def weight(self, name: str) -> int:
+        """Return the weight of the extra score or the score plugin `name`. A plugin without one has 1."""
         extra = next((one.weight for one in self.cycle.extra_scores if one.name == name), None)
         return (self.cycle.profile.weight(name) or 1) if extra is None else extra
 
     def layer(self, values: dict[str, Int64Array], *, weighted: bool = False) -> Sequence[Int64Array | None]:
-        """Return each plugin's scores from `values`, optionally weighted, in the order of `names`; None if it
-        has none.
-        """
+        """Return the scores in `values` for each of `names`, optionally weighted, with None where it has none."""
         rows = (values.get(name) for name in self.names)
         if not weighted:
             return list(rows)
@@ -144,7 +150,7 @@ class Attempt:
 def recompute_attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] | None) -> Attempt:
     """Run a fresh `cycle` up to the last phase logged in `record`, and return it as an `Attempt`."""
     finished = record.decision is not None
-    reached = len(PHASES) - 1 if finished else max(FIRST_SHOWN, _index(record.phase))
+    reached = len(PHASES) - 1 if finished else max(FIRST_SHOWN, _get_phase_index(record.phase))
     made = Attempt(cycle, record, reached, report or {})
     if record.decision is not None and decode_reason(record.decision.message).code is ReasonCode.NOT_SIMULATED:
         cycle.logged_unsupported = record.decision.message
@@ -175,5 +181,6 @@ def preview_attempt(simulation: Simulation, key: str) -> Attempt | None:
     return Attempt(cycle, CycleRecord(0, key, phase="Filter"), PHASES.index("Filter"))
 
 
-def _index(phase: str) -> int:
+def _get_phase_index(phase: str) -> int:
+    """Return the phase's index in `PHASES`, or -1 if it is not there."""
     return PHASES.index(phase) if phase in PHASES else -1

@@ -38,7 +38,7 @@ class CommandResult(NamedTuple):
     """What has come of a change."""
 
     table: Table
-    cause: str  # of the table's first group
+    cause: str  # why the workloads of the table's first group are harmed, or ""
     unsimulated: str  # a sentence about the first written object on which no simulated controller acts
     updated: frozenset[ObjectKey]  # the objects with a new spec
     was_at_rest: bool  # before the change; if not, the table also has what would have happened anyway
@@ -47,6 +47,8 @@ class CommandResult(NamedTuple):
 
 @dataclass
 class _LoggedRun:
+    """A recorded run, in the form that the comparison of a forecast's runs takes."""
+
     after: Simulation
     lives: PodLives
     events: list[Event] = field(default_factory=list)
@@ -58,7 +60,10 @@ _results: LRUCache[tuple[store.Identity, int, int, int], CommandResult] = LRUCac
 
 
 def load_command_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandResult | None:
-    """Compare the state at event `seq` with that before a change's `edits`. A very long run has no result."""
+    """Return what differs between the state before a change's `edits` and that at event `seq`. It is cached.
+
+    Return None if there are no edits, or the run is very long.
+    """
     if not edits or seq - edits[0].first_seq > MAX_CHANGE_EVENTS:
         return None
     key = store.get_identity(cluster.pk), edits[0].first_seq, seq, edits[-1].forecast is not None
@@ -66,6 +71,7 @@ def load_command_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> Co
 
 
 def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandResult:
+    """Compute the result of `load_command_result` from the two states and the events between them."""
     cluster_id, first_seq = cluster.pk, edits[0].first_seq
     before, after = store.read_with(cluster_id, first_seq - 1, fork), store.read_with(cluster_id, seq, fork)
     events = list(store.events_in(cluster_id, store.clip_ranges(store.lineage(cluster_id, seq), first_seq - 1)))
@@ -99,7 +105,11 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
 def _build_table(
     unplayed: _LoggedRun, played: _LoggedRun, required: frozenset[ObjectKey], groups: Sequence[WorkloadGroup]
 ) -> Table:
-    """Return the table of a run. The `groups` of its forecast add the downtime."""
+    """Return the table of how the workloads differ between `unplayed` and `played`.
+
+    A workload in `required` counts as harmed if it ends short of pods, even if it was before. The `groups` of the run's
+    forecast add the downtime.
+    """
     differences, builder = Differences(unplayed, played, (), ()), TableBuilder(unplayed, played)
     lives = [life for namesakes in played.lives.by_name.values() for life in namesakes]
     completed = {life.owner for life in lives if life.cause == "completed"}
@@ -115,10 +125,15 @@ def _build_table(
 
 
 def _explain_missing(state: Simulation, end: WorkloadSummary) -> str:
+    """Return why the workload that `end` summarizes is short of pods, or "" if no reason is known."""
     return explain_shortage(state, end) or (find_shortfall(state, end.key, end).explanation if end.members else "")
 
 
 def _explain_harm(state: Simulation, rows: list[Row]) -> str:
+    """Return why the harmed workloads among `rows` lack pods: a partial gang, pods that are missing, or Pending ones.
+
+    Rows with preemptions are ignored. Return "" if no harmed workload is left.
+    """
     ends = [row.edited for row in rows if row.is_harmed and row.edited and not row.preemptions]
     if not ends:
         return ""

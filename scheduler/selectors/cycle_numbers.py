@@ -8,15 +8,17 @@ from scheduler.store.cache import LRUCache
 
 
 class _Gap(NamedTuple):
-    """The `Reset` at event `seq` restored `to_seq`. The log goes on from `last_number`, the run from `last_count`."""
+    """A jump in the log's cycle numbers, which an undo leaves."""
 
-    seq: int
-    to_seq: int
-    last_number: int
-    last_count: int
+    seq: int  # of the `Reset`
+    to_seq: int  # the event that it restored
+    last_number: int  # the log's numbers go on from this one
+    last_count: int  # the run's count goes on from this one
 
 
 class CycleNumbers(NamedTuple):
+    """Converts between a cycle's number in the log and its place in its run."""
+
     gaps: tuple[_Gap, ...] = ()
 
     def count(self, number: int) -> int:
@@ -62,7 +64,10 @@ def load_cycle_numbers(cluster_id: int, seq: int) -> CycleNumbers:
 
 
 def _read_numbers(identity: store.Identity, seq: int) -> CycleNumbers:
-    """Continue from the newest numbering that is cached, so that an undo costs the same however many precede it."""
+    """Return the cycle numbering with a gap for each `Reset` up to event `seq`.
+
+    It continues from the newest cached numbering, so that an undo costs the same however many precede it.
+    """
     cluster_id, unread, numbers = identity[0], [], CycleNumbers()
     for reset in store.newest_of_kind(cluster_id, "Reset", 0, seq, limit=seq):
         if known := _numbers.get((identity, reset.seq)):
@@ -78,6 +83,7 @@ def _read_numbers(identity: store.Identity, seq: int) -> CycleNumbers:
 
 
 def _count_cycles(cluster_id: int, numbers: CycleNumbers, seq: int) -> int:
+    """Return how many cycles the run has started by event `seq`, without undone ones, by the given numbering."""
     gap = next((gap for gap in reversed(numbers.gaps) if gap.seq <= seq), _Gap(0, 0, 0, 0))
     for kind, field in (("CycleStarted", "number"), ("HistoryPruned", "cycle")):
         for row in store.newest_of_kind(cluster_id, kind, gap.seq, seq):

@@ -25,32 +25,29 @@ CYCLE_KINDS = ("CycleStarted", "PhaseReached", "CycleFinished")
 
 @dataclass(slots=True)
 class CycleRecord:
-    """A scheduling cycle as recorded in the event log.
-
-    `phase` is the last phase logged, and `decision` is None until the cycle finishes. `observation` is set if a real
-    scheduler made the attempt. `undone_before` counts the earlier cycles of the log that its run does not have.
-    """
+    """A scheduling cycle as recorded in the event log."""
 
     number: int
     pod: str = ""
     attempt: int = 0
     popped_seq: int = 0
     popped_us: int = 0
-    phase: str = ""
+    phase: str = ""  # the last one logged
     finished_seq: int | None = None
     finished_us: int | None = None
-    decision: Decision | None = field(default=None, repr=False)
-    observation: Observation | None = None
-    undone_before: int = 0
+    decision: Decision | None = field(default=None, repr=False)  # None until the cycle finishes
+    observation: Observation | None = None  # set if a real scheduler made the attempt
+    undone_before: int = 0  # the number of earlier cycles in the log that its run does not have
     source: str = ""  # the queue that the pod was popped from
 
     @property
     def run_number(self) -> int:
-        """Its place in its run, which pages show."""
+        """The cycle's number without counting undone cycles, which is the one that pages show."""
         return self.number - self.undone_before
 
     @property
     def outcome(self) -> Outcome:
+        """The outcome of the cycle's decision, or "open" if it has none yet."""
         return self.decision.outcome if self.decision else "open"
 
 
@@ -60,7 +57,10 @@ def cycle_record(cluster_id: int, number: int, up_to: int) -> CycleRecord | None
 
 
 def list_result_seqs(cluster_id: int, record: CycleRecord) -> tuple[int, ...]:
-    """Return the events with which a client has reported the results of its cycle. More can follow at any time."""
+    """Return the seqs of the events with which a client has reported this cycle's results. More can follow at any time.
+
+    There are none unless the user's own scheduler has finished the cycle.
+    """
     if record.finished_seq is None or record.observation is None or record.observation.scheduler is None:
         return ()
     return find_result_seqs(cluster_id, record.pod, record.finished_seq)
@@ -115,7 +115,7 @@ def filter_outcome(rows: QuerySet[Event], outcome: str) -> QuerySet[Event]:
 
 
 def count_outcomes(cluster_id: int, tally: TallyData) -> dict[str, int]:
-    """Count the cycles in the log by outcome, without reading them. `tally` also counts those that were pruned."""
+    """Count the cycles that the log still has by outcome: those in `tally`, less those that were pruned."""
     counts: Counter[str] = Counter()
     pruned = store.newest_of_kind(cluster_id, "HistoryPruned", 0, store.pruned_seq(cluster_id))
     for sign, one in ((1, tally), *((-1, msgspec.convert(row.payload["tally"], TallyData)) for row in pruned)):

@@ -14,19 +14,21 @@ from scheduler.services.trials.forecasts import MAX_SAVED_OWNERS, has_reached_en
 
 
 class EditEffects(NamedTuple):
-    """A saved forecast, for the time in which its run is under way."""
+    """What the saved forecast of a change says about workloads."""
 
     first_seq: int = 0  # of the edits that it covers
-    affected: Sequence[ObjectKey] = ()
+    affected: Sequence[ObjectKey] = ()  # the top-level owners, up to `MAX_SAVED_OWNERS`
     groups: Sequence[WorkloadGroup] = ()
     end_us: int | None = None  # None if the end of the run is unknown
     end_seq: int = 0
 
     @property
     def has_all_affected(self) -> bool:
+        """Whether `affected` is known to be complete, because it is shorter than the limit for saving it."""
         return len(self.affected) < MAX_SAVED_OWNERS
 
     def has_ended(self, now_us: int, seq: int) -> bool:
+        """Return whether a run at this time and event has reached the forecast's end. It has not if that is unknown."""
         return has_reached_end(self.end_us, self.end_seq, now_us, seq)
 
 
@@ -34,9 +36,9 @@ NO_EFFECTS = EditEffects()
 
 
 def read_effects(cluster: Cluster, edit: Edit | None) -> EditEffects:
-    """Return what the current request may see of a change's forecast, which its last edit has.
+    """Return the saved forecast of the change whose last edit is `edit`.
 
-    Call this outside `reading_lives`.
+    Return `NO_EFFECTS` if there is none, or the current request may not see it. Call this outside `reading_lives`.
     """
     if edit is None or edit.forecast is None or screen_outcome(cluster, edit) is WITHHELD_OUTCOME:
         return NO_EFFECTS

@@ -30,24 +30,25 @@ _doubts: LRUCache[tuple[int, datetime, int, int], list[str]] = LRUCache(256)
 
 
 def load_edit_warnings(cluster: Cluster) -> list[str]:
-    """Return the warnings of all the edits that the cluster's state has."""
+    """Return the warnings of all the edits that the cluster's state has, and then those of `list_vanished_faults`."""
     log = load_edits(cluster.pk, cluster.seq)
     warnings = list_edit_warnings(cluster, cluster.seq, (*log.earlier, *log.edits))
     return [*warnings, *list_vanished_faults(cluster, log)]
 
 
 def load_workload_warnings(cluster: Cluster, log: EditLog, key: ObjectKey) -> list[str]:
-    """Return the warnings of the runs and forecasts that doubt this workload."""
+    """Return the warnings of the edits whose run or forecast found this workload worse off than the state shows."""
     settled = [edit.warning for edit in log.warned if edit.outcome and key in edit.outcome.doubted]
     forecasts = _load_forecasts(cluster, cluster.seq, 0) if log.total else []
     return settled + [f"{lead}: {outcome.text}" for _, lead, outcome in forecasts if key in outcome.doubted]
 
 
 def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, str, EditOutcome]]:
-    """Return each edit whose forecast has found more than Run shows, with the start of its warning.
+    """Return (edit, start of its warning, outcome) for each saved forecast that has found more than Run shows.
 
-    This includes those that an edit in the past has carried. A later forecast of a workload or of the same edits
-    replaces an earlier one.
+    The edits are those that the state at `seq` has from event `since` on, and those that an edit in the past has
+    carried into the run. A later forecast of a workload or of the same edits replaces an earlier one. That of a drain
+    which is no longer blocked is left out.
     """
     rows, lineage = Edit.objects.filter(cluster_id=cluster.pk), store.lineage(cluster.pk, seq)
     reruns = rows.filter(first_seq__gte=since, replaced_seq__isnull=False)
@@ -71,6 +72,7 @@ def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, 
 
 
 def _name_forecast(cluster: Cluster, row: Edit) -> str:
+    """Return the words that begin a forecast's warning, such as `Forecast of “Drain node-1”`."""
     title = " ".join(filter(None, describe_edit(cluster, row)[:2]))
     return f"Forecast of {'the edits up to ' if row.forecast.get('is_joint') else ''}“{title}”"
 
@@ -83,7 +85,10 @@ def _is_unblocked(cluster: Cluster, seq: int, row: Edit, outcome: EditOutcome) -
 
 
 def list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
-    """Return the snapshot's problems that Run has removed, only because it does not simulate their cause."""
+    """Return a sentence on the snapshot's problems that Run has removed only because it does not simulate their cause.
+
+    The list has that one sentence, or is empty.
+    """
     has_forecast = log.total and Edit.objects.filter(cluster_id=cluster.pk, forecast__isnull=False).exists()
     is_stepped = log.is_stepped and not hasattr(cluster, "mirror")
     if not (has_forecast or (is_stepped and not store.read_with(cluster.pk, cluster.seq, is_hand_written))):
@@ -93,10 +98,10 @@ def list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
 
 
 def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], since: int = 0) -> list[str]:
-    """Return a warning for each of these edits that has one at event `seq`.
+    """Return the distinct warnings that these edits have at event `seq`.
 
-    An edit keeps the warning of its run. If it had no run, or a later edit may have repaired it, it is judged now.
-    The forecasts of all edits from event `since` on count too.
+    An edit keeps the warning of its run. If it had no run, or a later edit may have repaired it, it is judged now, and
+    so are the edits that a rerun has repeated. The forecasts of all edits from event `since` on count too.
     """
     warned = select_warned(edits)
     warnings: dict[str, str] = {}
@@ -117,14 +122,17 @@ def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], 
 
 
 def _may_be_repaired(edit: ListedEdit, later_edits: Sequence[ListedEdit]) -> bool:
+    """Return whether a later edit wrote one of the edit's objects, and its warning can be judged again from a state."""
     is_edited_again = any(key in later.keys for later in later_edits for key in edit.keys)
     return is_edited_again and edit.outcome is not None and edit.outcome.is_latent
 
 
 def _judge_now(cluster: Cluster, seq: int, first_seq: int) -> list[str]:
+    """Return the doubts that the edit which begins at event `first_seq` still raises in the state at `seq`, cached."""
     key = cluster.pk, cluster.created, first_seq
 
     def judge() -> list[str]:
+        """Return the texts of the `UNKNOWN` caveats from comparing the state with the edited objects as they were."""
         originals = _originals.get_or_create(key, lambda: _load_originals(cluster, first_seq))
         with store.reading(cluster.pk, seq) as state:
             return list_texts(judge_earlier_edit(state, originals), Level.UNKNOWN)

@@ -22,23 +22,23 @@ _LISTED = 20
 
 @dataclass(frozen=True, slots=True)
 class ListedEdit:
-    """The events `first_seq` to `end_seq` are the change and, if it has an `outcome`, its run.
+    """An edit, with its number and its description.
 
-    For an edit in the past they include the planning of later edits, and `replaced_seq` is the end of the old run.
-    Steps can come between the writes of one kubectl or Helm command. Its parts then share their `number`.
+    The events `first_seq` to `end_seq` are the change and, if it has an `outcome`, its run. For an edit in the past,
+    they include the planning of later edits.
     """
 
-    number: int
-    action: str
-    subject: str
-    keys: tuple[ObjectKey, ...]
+    number: int  # the parts of one kubectl or Helm command, between which steps can come, share it
+    action: str  # such as "Scale from 5 to 12"
+    subject: str  # names or counts the objects
+    keys: tuple[ObjectKey, ...]  # the first of those objects
     cordons: bool
     first_seq: int
     end_seq: int
     outcome: EditOutcome | None
-    replaced_seq: int | None = None
+    replaced_seq: int | None = None  # for an edit in the past, the end of the old run
     is_inert: bool = False
-    session: str = ""
+    session: str = ""  # shared by the parts of one command
 
     @property
     def undo_seq(self) -> int:
@@ -47,27 +47,28 @@ class ListedEdit:
 
     @property
     def warning(self) -> str:
-        """What its run found that the resulting state does not show, or ""."""
+        """A sentence on what the edit's run found that the resulting state does not show, or ""."""
         return f"After edit {self.number}: {self.outcome.text}" if self.outcome and self.outcome.is_hidden else ""
 
 
 def select_warned(edits: Sequence[ListedEdit]) -> list[ListedEdit]:
-    """Return the edits with a warning. A later run of the same workload replaces an earlier one."""
+    """Return the edits with a warning. Of those whose outcome is about the same workload, only the last counts."""
     latest = {edit.outcome.workload or edit.first_seq: edit for edit in edits if edit.outcome}
     return [edit for edit in latest.values() if edit.warning]
 
 
 @dataclass(frozen=True, slots=True)
 class _CarriedEntry:
-    """An edit that was made at event `first_seq` of a replaced run. `refusal` is why this run skips it."""
+    """A carried edit: one that an edit in the past has taken over from the run that it replaced, to repeat it."""
 
-    first_seq: int
+    first_seq: int  # in the replaced run
     title: str
-    refusal: str
+    refusal: str  # why this run skips it, or ""
     is_played: bool
 
     @property
     def status(self) -> str:
+        """Whether the edit is "skipped", has been "repeated", or is still "planned", as that word."""
         if self.refusal:
             return "skipped"
         return "repeated" if self.is_played else "planned"
@@ -78,7 +79,7 @@ class EditLog:
     """The edits that one state has."""
 
     snapshot_seq: int
-    state_seq: int  # the event that made the state, which an undo does not
+    state_seq: int  # the event that made the state; after an undo, the one to which that returned
     edits: tuple[ListedEdit, ...] = ()  # the latest of `total`
     total: int = 0
     restorable: int = 0  # the number of edits that the latest event took back
@@ -93,6 +94,7 @@ class EditLog:
 
     @property
     def repeated(self) -> list[_CarriedEntry]:
+        """The carried edits that this run has played, without the skipped ones."""
         return [entry for entry in self.carried if entry.status == "repeated"]
 
     @property
@@ -102,6 +104,7 @@ class EditLog:
 
     @property
     def unlisted_carried(self) -> int:
+        """The number of carried edits that `listed_carried` leaves out."""
         return len(self.carried) - len(self.listed_carried)
 
     @property
@@ -116,6 +119,7 @@ class EditLog:
 
     @property
     def is_changed(self) -> bool:
+        """Whether any edit or step separates the state from the snapshot."""
         return self.state_seq > self.snapshot_seq
 
     @property
@@ -124,11 +128,15 @@ class EditLog:
 
     @property
     def undone_first(self) -> ListedEdit | None:
-        """The first part of the last edit. Undoing half of a Helm command would leave its release pending."""
+        """The first part of the last edit, from which Undo takes it back, or None without edits.
+
+        Undoing half of a Helm command would leave its release pending.
+        """
         return next((edit for edit in self.edits if edit.number == self.total), None)
 
     @property
     def undone_name(self) -> str:
+        """The name of the last edit, which Undo takes back, such as "edit 3"."""
         return f"edit {self.total}"
 
     @property
@@ -143,29 +151,35 @@ class EditLog:
 
     @property
     def warned(self) -> list[ListedEdit]:
+        """The edits that have a warning, whether they are listed or not."""
         return select_warned((*self.earlier, *self.edits))
 
     def name_edits_from(self, first: ListedEdit) -> str:
+        """Return a name for the edits from `first` to the last: "edit 3", "edits 2 and 3" or "edits 1 to 3"."""
         if first.number == self.total:
             return self.undone_name
         return f"edits {first.number:,} {'and' if self.total == first.number + 1 else 'to'} {self.total:,}"
 
     def find_latest(self, key: ObjectKey) -> ListedEdit | None:
+        """Return the last listed edit that has this object among its `keys`, or None."""
         return next((edit for edit in reversed(self.edits) if key in edit.keys), None)
 
 
 def load_edits(cluster_id: int, seq: int) -> EditLog:
-    """Return the edits that the state at event `seq` has. A mirror is its own snapshot."""
+    """Return the edits that the state at event `seq` has. A mirror has none."""
     return read_edits(Cluster.objects.select_related("mirror").get(pk=cluster_id), seq)
 
 
 def read_edits(cluster: Cluster, seq: int) -> EditLog:
-    """Do `load_edits` for a caller that has the cluster's row, and not a view of its past."""
+    """Return the edits that the state at event `seq` has, like `load_edits`, but from a row that is at hand.
+
+    `cluster` must not be a view of the past.
+    """
     if hasattr(cluster, "mirror"):
         change = replace(find_latest_change(cluster, seq, ()), has_steps=False)
         return EditLog(seq, seq, start_seq=get_snapshot_seq(cluster), latest_change=change)
     marks = load_edit_marks(cluster.pk)
-    log = _list_edits(cluster, seq, marks)
+    log = _build_edit_log(cluster, seq, marks)
     start_seq = log.snapshot_seq
     if log.total or cluster.start_seqs or seq < cluster.seq:
         start_seq = History(cluster, Position(min(seq, cluster.seq)), marks=marks).find_restart().seq
@@ -182,7 +196,7 @@ def read_edits(cluster: Cluster, seq: int) -> EditLog:
 def _load_change_rows(
     cluster: Cluster, log: EditLog, change: LatestChange, marks: list[EditMark]
 ) -> tuple[tuple[Edit, ...], tuple[int, ...]]:
-    """Return the rows of a change, and the numbers of its commands."""
+    """Return the `Edit` row of each part of a change, and the edit number of each of its commands."""
     firsts = [part.first_seq for part in change.parts]
     rows = {row.first_seq: row for row in log.rows}
     numbers = {edit.first_seq: edit.number for edit in log.edits}
@@ -193,7 +207,7 @@ def _load_change_rows(
 
 
 def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
-    """Return the number and the row of the edit that begins at an event."""
+    """Return the number and the row of the edit that begins at event `first_seq`. Raises `Edit.DoesNotExist`."""
     lineage = store.lineage(cluster.pk, first_seq)
     marks = select_kept(load_edit_marks(cluster.pk), lineage)
     for edit in load_edit_rows(cluster.pk, [first_seq]):
@@ -206,7 +220,11 @@ def number_edits(parts: Iterable[Edit | EditMark]) -> dict[int, int]:
     return {part.first_seq: number for number, own in enumerate(group_commands(parts), 1) for part in own}
 
 
-def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
+def _build_edit_log(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
+    """Return the edits that the state at event `seq` has, without the start, the reversal and the latest change.
+
+    Only the most recent are listed and described. `marks` are those of all the cluster's edits.
+    """
     if seq <= (snapshot := get_snapshot_seq(cluster)):
         return EditLog(snapshot, seq)
     cluster_id = cluster.pk
@@ -240,7 +258,10 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
 
 
 def _count_unlisted(sessions: list[str]) -> int:
-    """Return how many of the edits with these sessions precede the listed ones. A command is listed whole."""
+    """Return how many of the oldest edits are left out of the list, given each edit's session in order.
+
+    The last `_LISTED` are listed, and more if that would divide a command.
+    """
     unlisted = max(0, len(sessions) - _LISTED)
     while unlisted and sessions[unlisted] and sessions[unlisted - 1] == sessions[unlisted]:
         unlisted -= 1
@@ -273,6 +294,10 @@ def list_simulated_pods(cluster: Cluster, log: EditLog, pods: Collection[Pod]) -
 def _build_edit(
     cluster: Cluster, number: int, change: Change, row: Edit, lineage: list[store.EventRange]
 ) -> ListedEdit:
+    """Return the edit of `row` with its `number` and the description `change`.
+
+    It includes its run and outcome only if it has one whose end is in `lineage`.
+    """
     if row.outcome and is_in_lineage(lineage, row.end_seq):
         return ListedEdit(number, *change, row.first_seq, row.end_seq, screen_outcome(cluster, row), row.replaced_seq)
     details = row.replaced_seq, row.is_inert, row.session

@@ -19,14 +19,18 @@ _RESOURCES = (CPU, MEMORY)
 
 
 class Fullness(NamedTuple):
-    """Sentences with markup. `zone_shortage` is "" unless the sums alone show one."""
+    """How full a cluster is, in sentences with markup."""
 
     requests: str
-    zone_shortage: str = ""
+    zone_shortage: str = ""  # "" unless the sums alone show that losing a zone leaves too little room
     is_empty: bool = False  # whether there are Ready nodes, and no pods
 
 
 def describe_fullness(state: Simulation) -> Fullness:
+    """Return how much of the Ready nodes is requested, and what they would lack without a zone.
+
+    If there are no Ready nodes, or the input omits what is needed, the result says only that.
+    """
     used, lost = usage(state), list_lost_nodes(state)
     if omission := describe_omitted_basics(state):
         return Fullness(omission)
@@ -39,11 +43,12 @@ def describe_fullness(state: Simulation) -> Fullness:
 
 
 def _sum_usage(used: Usage, resource: str, rows: list[int]) -> tuple[int, int]:
-    """Return what is requested and what is allocatable, in integers that cannot overflow."""
+    """Return the requested and the allocatable total of the nodes at `rows`, in integers that cannot overflow."""
     return sum(used.requested[resource][rows].tolist()), sum(used.allocatable[resource][rows].tolist())
 
 
 def _describe_requests(used: Usage, ready: list[int]) -> str:
+    """Return a sentence on the number of pods on the nodes at the rows `ready`, and their share of cpu and memory."""
     pods = sum(len(used.infos[row].pods) for row in ready)
     has_lost = len(ready) < len(used.infos)
     if not pods:
@@ -58,6 +63,10 @@ def _describe_requests(used: Usage, ready: list[int]) -> str:
 
 
 def _describe_share(used: Usage, resource: str, rows: list[int]) -> str:
+    """Return how much of a resource is requested on the nodes at `rows`, such as "40% of cpu" or "no cpu".
+
+    If the nodes have none of it, give the requested amount.
+    """
     requested, allocatable = _sum_usage(used, resource, rows)
     if not requested:
         return f"no {resource}"
@@ -67,7 +76,10 @@ def _describe_share(used: Usage, resource: str, rows: list[int]) -> str:
 
 
 def _describe_zone_shortage(used: Usage, ready: list[int]) -> str:
-    """Name the zone without which the largest share of a resource is lacking."""
+    """Return a sentence on what the Ready nodes would lack without the zone whose loss is worst.
+
+    Return "" if there are fewer than two zones, or nothing would be lacking.
+    """
     zones = defaultdict[str, list[int]](list)
     for row in ready:
         node = used.infos[row].node
@@ -80,6 +92,7 @@ def _describe_zone_shortage(used: Usage, ready: list[int]) -> str:
     shortages = {zone: _measure_shortage(used, rows, free) for zone, rows in sorted(zones.items())}
 
     def measure_share(zone: str) -> float:
+        """Return the largest fraction of a resource's requests that has no room without this zone, or 0."""
         return max((amount / totals[resource][0] for resource, amount in shortages[zone].items()), default=0)
 
     worst = max(shortages, key=measure_share)
@@ -88,7 +101,11 @@ def _describe_zone_shortage(used: Usage, ready: list[int]) -> str:
 
 
 def _measure_shortage(used: Usage, rows: list[int], free: dict[str, int]) -> dict[str, int]:
-    """Return what is lacking without the nodes at `rows`. Their DaemonSet and static pods need no other node."""
+    """Return the amount of each resource that is lacking without the nodes at `rows`.
+
+    Resources that suffice are omitted. `free` is the room on all Ready nodes. The lost nodes' DaemonSet and static pods
+    need no other node.
+    """
     lacking = {resource: _sum_usage(used, resource, rows)[1] - free[resource] for resource in _RESOURCES}
     if max(lacking.values()) <= 0:
         return {}
@@ -101,4 +118,5 @@ def _measure_shortage(used: Usage, rows: list[int], free: dict[str, int]) -> dic
 
 
 def _describe_amount(resource: str, amount: int) -> str:
+    """Return an amount with its resource, such as "2Gi memory"."""
     return f"{format_resource(resource, amount)} {resource}"

@@ -30,6 +30,7 @@ class Position(NamedTuple):
 
     @property
     def order(self) -> tuple[int, int]:
+        """A sort key: the event, and then the phase's index, which is -1 without a phase."""
         return self.seq, PHASES.index(self.phase) if self.phase else -1
 
 
@@ -46,16 +47,13 @@ _last_steps: LRUCache[tuple[object, ...], tuple[Position, Step]] = LRUCache(1, l
 
 
 class RecordedRun(NamedTuple):
-    """The `ranges` of events before and after the event `seq`, which is no undo. Its steps follow `start_seq`.
+    """One run in the log, seen from one of its events."""
 
-    `is_open` says whether it ends with the log, so that new events extend its last range.
-    """
-
-    seq: int
-    start_seq: int
-    ranges: list[store.EventRange]
-    is_undone: bool
-    is_open: bool
+    seq: int  # the event from which it is seen, which is never an undo
+    start_seq: int  # its steps follow this event
+    ranges: list[store.EventRange]  # its events, both before and after `seq`
+    is_undone: bool  # whether the latest state no longer has event `seq`
+    is_open: bool  # whether it ends with the log, so that new events extend its last range
 
     def cut_at(self, seq: int) -> "RecordedRun":
         """Return the run as it was when `seq`, one of its events, was the latest."""
@@ -84,6 +82,7 @@ class History:
     def __init__(
         self, cluster: Cluster, position: Position, *, by_phase: bool = False, marks: list[EditMark] | None = None
     ) -> None:
+        """Find the run of `position`. With `by_phase`, each main phase of a cycle is a step of its own."""
         self._cluster_id, self._by_phase = cluster.pk, by_phase
         self.run = find_run(cluster, position.seq)
         self.here, self.start = position._replace(seq=self.run.seq), Position(self.run.start_seq)
@@ -95,7 +94,7 @@ class History:
         self._inert_seqs = {mark.first_seq for mark in self._marks if mark.is_inert}
 
     def find_restart(self) -> Position:
-        """Return where Restart goes. Back goes on from there to `start`."""
+        """Return the position to which Restart goes. Back can go on from there to `self.start`."""
         return Position(find_start_seq(self._cluster, self._ranges, self.start.seq, self._edits, self._marks))
 
     def finish_edit(self) -> int:
@@ -105,14 +104,17 @@ class History:
         return next((min(last, range_end) for first, last in self._edits.items() if first <= seq < last), seq)
 
     def find_last_step(self) -> tuple[Position, Step] | None:
-        """Return the position that Back goes to and the step from there, with its events up to here, or None."""
+        """Return the position that Back goes to and the step from there, with its events up to here.
+
+        Return None at or before `start`.
+        """
         if self.here.seq <= self.start.seq:
             return None
         log = store.get_identity(self._cluster_id), tuple(self._ranges), tuple(self._marks)
         return _last_steps.get_or_create((*log, self.start, self.here, self._by_phase), self._read_last_step)
 
     def find_last_effective_step(self) -> tuple[Position, Step] | None:
-        """Do `find_last_step`, but pass over inert edits that are steps of their own."""
+        """Return the result of `find_last_step`, passing back over inert edits that are steps of their own."""
         behind = self.find_last_step()
         if behind is None or behind[1].edit is None or behind[1].edit.after + 1 not in self._inert_seqs:
             return behind
@@ -120,6 +122,7 @@ class History:
         return History(self._cluster, Position(seq), by_phase=self._by_phase, marks=self._marks).find_last_step()
 
     def _read_last_step(self) -> tuple[Position, Step]:
+        """Compute the result of `find_last_step`, reading further back in the log until the step begins."""
         window = _FIRST_WINDOW
         while True:
             after = self._find_boundary(self.here.seq - window)
@@ -143,6 +146,7 @@ class History:
                 yield _keep_later_events(step, self.here.seq)
 
     def find_next_step(self) -> Step | None:
+        """Return the recorded step after this position, or None at the end of the run."""
         return next(self.iterate_next_steps(), None)
 
     def _find_boundary(self, seq: int) -> int:
@@ -156,13 +160,14 @@ class History:
         return max(seq, self.start.seq)
 
     def _find_newest(self, kind: str, seq: int) -> int:
+        """Return the seq of the run's newest event of this kind at or before `seq`, or 0."""
         for after, last in reversed(self._ranges):
             if after < seq and (rows := store.newest_of_kind(self._cluster_id, kind, after, min(last, seq))):
                 return rows[0].seq
         return 0
 
     def _iterate_entries(self, since: int) -> Iterator[Event | store.EventRange]:
-        """Yield the events after `since`, with one range in place of each edit's."""
+        """Yield the run's events after `since`, with one range in place of each edit's events."""
         window = 2 * _FIRST_WINDOW
         for after, last in store.clip_ranges(self._ranges, since):
             seq = after
@@ -176,6 +181,11 @@ class History:
                 seq, window = end, 2 * window
 
     def _iterate_steps(self, after: int) -> Iterator[Step]:
+        """Divide the run's events after event `after` into steps, and yield them.
+
+        A step is an edit, a cycle (or with `by_phase`, a main phase of one), or the events up to a visible change and
+        those of the same instant. An inert edit joins the step of the events before it, unless a cycle is open.
+        """
         events: list[Event] = []
         is_complete = False  # whether the step ends with the current instant
         phase = ""  # of the open cycle
@@ -215,6 +225,7 @@ class HistoryCursor(History):
     """A history that moves forward through its run, and divides the log once for all the positions on the way."""
 
     def __init__(self, cluster: Cluster, position: Position, *, by_phase: bool = False) -> None:
+        """Begin at `position`, and read the first step after it."""
         super().__init__(cluster, position, by_phase=by_phase)
         self._steps = History(cluster, position, by_phase=by_phase, marks=self._marks).iterate_next_steps()
         self._ahead = next(self._steps, None)
@@ -228,6 +239,7 @@ class HistoryCursor(History):
             self._ahead = next(self._steps, None)
 
     def find_last_step(self) -> tuple[Position, Step] | None:
+        """Return the position that Back goes to and the step from there, or None, using the steps already passed."""
         if len(self._passed) < 2:  # the step may have begun before the cursor did
             return super().find_last_step()
         before, last = self._passed
@@ -236,23 +248,32 @@ class HistoryCursor(History):
         return last.end, _drop_later_events(self._ahead, self.here.seq)
 
     def find_next_step(self) -> Step | None:
+        """Return the recorded step ahead, with only its events after this position, or None at the end of the run."""
         return _keep_later_events(self._ahead, self.here.seq) if self._ahead else None
 
 
 def _drop_later_events(step: Step, seq: int) -> Step:
+    """Return the step with only its events up to and including `seq`."""
     return step._replace(events=list(takewhile(lambda event: event.seq <= seq, step.events)))
 
 
 def _keep_later_events(step: Step, seq: int) -> Step:
+    """Return the step with only its events after `seq`."""
     return step._replace(events=[event for event in step.events if event.seq > seq])
 
 
 def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:
+    """Return the non-empty ranges of events that make up the state at `seq`, oldest first, without undone events."""
     return store.clip_ranges(store.lineage(cluster_id, seq), 0)
 
 
 def _begins_step(entry: Event | store.EventRange, previous: Event, is_complete: bool) -> bool:
-    """The user's own scheduler decides while the clock runs, so its cycle takes in the quiet events before it."""
+    """Return whether `entry` begins a new step after the event `previous`. An edit's range and Podium's Pop always do.
+
+    Otherwise the step so far must have a visible change (`is_complete`), and `entry` must come at a later time, change
+    the settings, or start a cycle of the user's own scheduler. That decides while the clock runs, so its cycle takes in
+    the quiet events before it.
+    """
     if not isinstance(entry, Event):
         return True
     if isinstance(entry.happening, CycleStarted):

@@ -14,9 +14,13 @@ _pools: LRUCache[tuple[int, datetime, int], list[PoolSummary]] = LRUCache(4)
 
 
 def get_workloads(cluster: Cluster, namespace: str = "") -> dict[ObjectKey, WorkloadSummary]:
-    """Return the top-level owners of the cluster or of `namespace`, by namespace and name. A bare pod is not one."""
+    """Return the summaries of the top-level owners in the cluster or in `namespace`, without bare pods.
+
+    They are sorted by namespace and name.
+    """
 
     def summarize() -> dict[ObjectKey, WorkloadSummary]:
+        """Read the state and return its workloads' summaries, without bare pods, sorted by namespace and name."""
         with store.reading(cluster.pk, cluster.seq) as simulation:
             summaries = summarize_workloads(simulation, namespace)
         keys = sorted(filter(is_workload, summaries), key=lambda key: (key[1:], key[0]))
@@ -26,7 +30,10 @@ def get_workloads(cluster: Cluster, namespace: str = "") -> dict[ObjectKey, Work
 
 
 def get_pools(cluster: Cluster) -> list[PoolSummary]:
+    """Return the summaries of the cluster's node pools, which are cached for its event."""
+
     def summarize() -> list[PoolSummary]:
+        """Read the state and return the summaries of its node pools."""
         with store.reading(cluster.pk, cluster.seq) as simulation:
             return summarize_pools(simulation)
 

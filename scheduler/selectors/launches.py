@@ -13,7 +13,7 @@ _MAX_SEARCHED_EVENTS = 2_000
 
 
 def describe_launches(cluster: Cluster, run: RecordedRun, events: Sequence[Event]) -> str:
-    """Return a sentence on the nodes that NodeClaims create in `events`, or "" if the run has no pod for them."""
+    """Return a sentence that names pods for which NodeClaims create nodes in `events`, or "" if the run has none."""
     if not (claims := _list_joining_claims(events)):
         return ""
     messages = [f"Pod should schedule on: nodeclaim/{claim}" for claim in claims[:_MAX_EXAMPLES]]
@@ -28,6 +28,7 @@ def describe_launches(cluster: Cluster, run: RecordedRun, events: Sequence[Event
 
 
 def _list_joining_claims(events: Sequence[Event]) -> list[str]:
+    """Return the names of the NodeClaims whose reconciles add a node in these events."""
     claims, claim = [], ""
     for change in (event.happening for event in events):
         if isinstance(change, Reconciled):

@@ -1,4 +1,8 @@
-"""Gives the pods' lives and the list of a stored run. Each process folds the log once, and then only its new events."""
+"""Gives the pods' lives and the list of a stored run.
+
+A pod's life is the series of places that it was in, such as a queue or a node. To fold events is to add them to the
+lives in order. Each process folds the log once, and then only its new events.
+"""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext
@@ -24,9 +28,11 @@ _PAGE_EVENTS = 50_000
 
 @dataclass
 class _Entry:
+    """A cached fold, which is read and extended under its `lock`."""
+
     lock: RLock = field(default_factory=RLock)
     run_list: RunList | None = None
-    write: PendingWrite | None = None
+    write: PendingWrite | None = None  # the transaction in which it was folded, which may yet be rolled back
 
 
 class _Window(NamedTuple):
@@ -38,7 +44,10 @@ class _Window(NamedTuple):
     boundaries: tuple[int, ...]
 
     def precedes(self, other: Self) -> bool:
-        """Return whether a run leads from this window to the other: by growing, by an undo or by being pruned."""
+        """Return whether this window is an earlier one of the same cluster: it starts earlier, or else ends earlier.
+
+        A run leads from one to the next by growing, by an undo or by being pruned.
+        """
         is_earlier = (self.first_seq, self.boundaries[-1]) < (other.first_seq, other.boundaries[-1])
         return is_earlier and self.identity == other.identity
 
@@ -61,14 +70,17 @@ def reading_lives(
 
 @contextmanager
 def reading_run_list(cluster: Cluster, run: RecordedRun, *, hides_later: bool = False) -> Iterator[RunList]:
-    """Do `reading_lives` for the run's list, which has the lives and the facts too."""
+    """Lend the run's list, with its entries up to date. It has the lives, so the rules of `reading_lives` apply."""
     with _reading_run(cluster, run, hides_later=hides_later) as run_list:
         group_entries(cluster, run_list)
         yield run_list
 
 
 def group_entries(cluster: Cluster, run_list: RunList) -> None:
-    """Bring the entries of a list up to its last event. Edits change only together with the log."""
+    """Group the list's new facts and edits into entries, in place, unless they are up to date with its last event.
+
+    The event alone tells that, because edits change only together with the log.
+    """
     if run_list.grouped_seq == run_list.lives.seq:
         return
     lineage = store.lineage(cluster.pk, run_list.lives.seq)
@@ -81,6 +93,10 @@ def group_entries(cluster: Cluster, run_list: RunList) -> None:
 
 @contextmanager
 def _reading_run(cluster: Cluster, run: RecordedRun, *, hides_later: bool) -> Iterator[RunList]:
+    """Lend the run's cached list under its lock, after folding the events that it lacks, without grouping entries.
+
+    With `hides_later`, it has no event after `run.seq`.
+    """
     if hides_later:
         run = run.cut_at(run.seq)
     first_seq, ranges = _choose_window(run)
@@ -103,7 +119,7 @@ def _reading_run(cluster: Cluster, run: RecordedRun, *, hides_later: bool) -> It
 
 
 def _begin_entry(window: _Window) -> _Entry:
-    """Return an empty entry, and drop the windows before it, of which each can take 40 MiB.
+    """Return an empty entry for `window`, and drop the cached windows before it, of which each can take 40 MiB.
 
     A reader who is still in one of those folds it once more. That drops no later window, so both then stay.
     """
@@ -112,7 +128,7 @@ def _begin_entry(window: _Window) -> _Entry:
 
 
 def _choose_window(run: RecordedRun) -> tuple[int, list[store.EventRange]]:
-    """Return the event whose state the fold starts from, and the events to fold."""
+    """Return the event whose state the fold starts from, and the ranges to fold: at most two pages near `run.seq`."""
     start_seq = min(run.start_seq, run.seq)
     ranges = store.clip_ranges(run.ranges, start_seq)
     behind = sum(max(min(last, run.seq) - after, 0) for after, last in ranges)
@@ -124,7 +140,7 @@ def _choose_window(run: RecordedRun) -> tuple[int, list[store.EventRange]]:
 
 
 def _find_nth_seq(ranges: Sequence[store.EventRange], number: int) -> int:
-    """Return the event with this place in the ranges, or else their last."""
+    """Return the seq of event `number` in the ranges, counting from 1. If they have fewer, return their last, or 0."""
     last = 0
     for after, last in ranges:
         if number <= last - after:

@@ -22,6 +22,8 @@ _bindings: LRUCache[tuple[int, datetime, int, int], list["Binding"]] = LRUCache(
 
 
 class Binding(NamedTuple):
+    """A pod's placement on a node by another scheduler than Podium's."""
+
     cycle: int
     at_us: int
     pod: str
@@ -45,6 +47,7 @@ def list_bindings(cluster: Cluster) -> list[Binding]:
     """Return other schedulers' latest bindings under the current profile, newest first. Do not modify the list."""
 
     def read() -> list[Binding]:
+        """Return the bindings that another scheduler made, among the last `WINDOW` under this profile, newest first."""
         lineage = build_lineage_filter(cluster.pk, cluster.seq, after=_find_profile_start(cluster))
         rows = filter_outcome(Event.objects.filter(lineage, cluster=cluster), "bound").order_by("-seq")[:WINDOW]
         return [
@@ -69,10 +72,12 @@ def _find_profile_start(cluster: Cluster) -> int:
 
 
 def get_agreement(cluster: Cluster) -> Agreement:
+    """Return how far Podium agrees with other schedulers' latest bindings under the current profile."""
     return summarize_agreement(one.observation for one in list_bindings(cluster))
 
 
 def list_gaps(cluster: Cluster, limit: int) -> list[Gap]:
+    """Return the last `limit` periods in which the mirror was not watching, newest first."""
     rows = store.newest_of_kind(cluster.pk, "GapObserved", 0, cluster.seq, limit)
     return [Gap(row.seq, row.payload["since_us"], row.at_us, row.payload.get("relisted", "")) for row in rows]
 
@@ -82,7 +87,7 @@ AWAITS_NODE = Q(node_name="") & ~Q(phase__in=("Succeeded", "Failed")) & ~Q(statu
 
 
 def select_pending_pods(cluster: Cluster) -> QuerySet[Pod]:
-    """Return the rows of the pods that `list_pending_pods` gives, for a page that should not load the state."""
+    """Return the rows of the pods that await a node, like `list_pending_pods` but without loading the state."""
     return Pod.objects.filter(AWAITS_NODE, cluster=cluster)
 
 
@@ -96,6 +101,10 @@ def count_pending_pods(cluster: Cluster) -> Counter[str]:
 
 
 def _name_cause(queue: str, message: str) -> str:
+    """Return a label for why a pod in `queue` is Pending, such as "gated" or "insufficient_cpu".
+
+    For an unschedulable pod, it is that of the foremost rejection in the scheduler's `message`, or "other".
+    """
     if queue != UNSCHEDULABLE:
         return {"": "other_scheduler", GATED: "gated", ERROR_BACKOFF: "scheduler_error"}.get(queue, "not_attempted")
     rejections = sort_rejections(read_rejections(message))

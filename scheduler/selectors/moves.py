@@ -20,12 +20,10 @@ PAGE = 100
 
 
 class MoveFilter(NamedTuple):
-    """A filter for queue moves, in which "" matches anything. `lane` is a queue that may be
-    the source or the target.
-    """
+    """A filter for queue moves, in which "" matches anything."""
 
     pod: str = ""
-    lane: str = ""
+    lane: str = ""  # a queue that may be the source or the target
     source: str = ""
     target: str = ""
     event: str = ""
@@ -70,13 +68,13 @@ def list_moves(
     if after is not None:
         last = min(up_to, after + reach)
         found = list(_filter_moves(cluster, wanted, up_to, after, last).order_by("seq")[: PAGE + 1])
-        lines = _lines(cluster, found[:PAGE][::-1])
+        lines = _build_lines(cluster, found[:PAGE][::-1])
         newer = lines[0].seq if len(found) > PAGE else last if last < up_to else None
         return MovePage(lines, lines[-1].seq if lines else after + 1 if is_partial else None, newer)
     last = up_to if before is None else min(up_to, before - 1)
     first = last - reach
     found = list(_filter_moves(cluster, wanted, up_to, first, last).order_by("-seq")[: PAGE + 1])
-    lines = _lines(cluster, found[:PAGE])
+    lines = _build_lines(cluster, found[:PAGE])
     older = lines[-1].seq if len(found) > PAGE else first + 1 if first >= store.first_seq(cluster.pk) else None
     return MovePage(lines, older, None if before is None else lines[0].seq if lines else last if is_partial else None)
 
@@ -98,11 +96,13 @@ def _filter_moves(cluster: Cluster, wanted: MoveFilter, up_to: int, after: int, 
 
 
 def _to_stored_queue(place: str) -> str:
+    """Return a place's name as the log has it, which differs only for `NEW`."""
     return NOWHERE if place == NEW else place
 
 
-def _lines(cluster: Cluster, page: list[Event]) -> list[MoveLine]:
-    attempts = _attempts(cluster, page)
+def _build_lines(cluster: Cluster, page: list[Event]) -> list[MoveLine]:
+    """Return a line for each move's event. A pod's return to a queue after an attempt gets that attempt's cycle."""
+    attempts = _load_attempts(cluster, page)
     return [
         MoveLine(
             row.seq,
@@ -112,19 +112,23 @@ def _lines(cluster: Cluster, page: list[Event]) -> list[MoveLine]:
             row.target,
             row.cause,
             row.hint,
-            row.cycle or _cycle_before(row, attempts),
+            row.cycle or _find_preceding_cycle(row, attempts),
         )
         for row in page
     ]
 
 
-def _cycle_before(row: Event, attempts: Mapping[str, list[tuple[int, int]]]) -> int | None:
+def _find_preceding_cycle(row: Event, attempts: Mapping[str, list[tuple[int, int]]]) -> int | None:
+    """Return the number of the attempt after which this move requeues its pod, or None if the pod was not in flight.
+
+    `attempts` is the result of `_load_attempts`.
+    """
     if row.source != IN_FLIGHT:
         return None
     return next((cycle for seq, cycle in attempts.get(row.object_key, ()) if seq < row.seq), None)
 
 
-def _attempts(cluster: Cluster, page: list[Event]) -> Mapping[str, list[tuple[int, int]]]:
+def _load_attempts(cluster: Cluster, page: list[Event]) -> Mapping[str, list[tuple[int, int]]]:
     """Return, for each pod on the page that was requeued after an attempt, its cycles' (seq, number), newest first."""
     keys = {row.object_key for row in page if row.source == IN_FLIGHT and row.cycle is None}
     if not keys:
@@ -148,7 +152,7 @@ def tally_of(cluster: Cluster, at: int | None = None) -> TallyData:
 
 
 def list_filter_choices(told: TallyData) -> tuple[list[str], list[str]]:
-    """Return the sorted names of the events and of the plugins that have caused queue moves, as filter choices."""
+    """Return the sorted names of the cluster events, and those of the plugins, that have caused the counted moves."""
     return sorted({cause for _, _, cause, _, _ in told.moves}), sorted({hint for *_, hint, _ in told.moves if hint})
 
 
@@ -158,6 +162,7 @@ def count_moves(told: TallyData, wanted: MoveFilter) -> int:
 
 
 def _matches(wanted: MoveFilter, source: str, target: str, cause: str, hint: str) -> bool:
+    """Return whether a move with these fields passes the filter, whose `pod` is ignored."""
     lane = _to_stored_queue(wanted.lane)
     return (
         (not wanted.lane or lane in (source, target))

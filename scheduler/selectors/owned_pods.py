@@ -37,7 +37,7 @@ def find_owned_pods(cluster_id: int, head: int, simulation: Simulation, key: Obj
     ]
     creations = chain(rows.values_list("object_key", "payload").iterator(), _find_old_creations(cluster_id, head, key))
     for name, payload in creations:
-        subset = workload_subsets.get(_owner(payload["manifest"]))
+        subset = workload_subsets.get(_read_controller(payload["manifest"]))
         if subset is not None:
             found.setdefault(name, subset)
     return {**found, **_map_current_pod_subsets(owners_of(simulation, key[1]), key[1], current)}
@@ -62,17 +62,21 @@ def list_created_workloads(cluster_id: int, head: int, key: ObjectKey, since: in
     return [
         (seq, one["metadata"]["labels"].get(SUBSET_LABEL, ""), (one.get("spec") or {}).get("replicas") or 0)
         for seq, one in ((seq, payload["manifest"]) for seq, payload in rows.iterator())
-        if _owner(one)[:2] == (key[0], key[2]) and (one["metadata"].get("labels") or {})
+        if _read_controller(one)[:2] == (key[0], key[2]) and (one["metadata"].get("labels") or {})
     ]
 
 
 def _query_recent_creations(cluster_id: int, head: int, since: int = 0) -> QuerySet[Event]:
+    """Return the ObjectAdded events after `since` among the last `_RECENT_EVENTS` up to `head`, without undone ones."""
     recent = build_lineage_filter(cluster_id, head, after=max(since, head - _RECENT_EVENTS))
     return Event.objects.filter(recent, cluster_id=cluster_id, kind="ObjectAdded")
 
 
 def _find_old_creations(cluster_id: int, head: int, key: ObjectKey) -> Iterator[tuple[str, Manifest]]:
-    """Yield the key and the creation event's payload of each recently deleted pod named after a UnitedDeployment."""
+    """Yield the key and the creation event's payload of each recently deleted pod named after a UnitedDeployment.
+
+    Yield nothing if the log is so short that `_query_recent_creations` covers all of it.
+    """
     if head <= _RECENT_EVENTS:
         return
     recent = build_lineage_filter(cluster_id, head, after=head - _RECENT_EVENTS)
@@ -97,6 +101,7 @@ def _map_current_workloads(simulation: Simulation, key: ObjectKey) -> dict[tuple
 
 
 def _build_workload_filter(key: ObjectKey) -> Q:
+    """Return a filter for the events about objects of the `WORKLOAD_KINDS` in the namespace of `key`."""
     return reduce(or_, (Q(object_key__startswith=f"{kind}/{key[1]}/") for kind in WORKLOAD_KINDS))
 
 
@@ -108,12 +113,15 @@ def _filter_by_subset_label(rows: QuerySet[Event]) -> QuerySet[Event]:
 def _map_workload_subsets(
     added: QuerySet[Event], key: ObjectKey, current: dict[tuple[str, str, str], str]
 ) -> dict[tuple[str, str, str], str]:
-    """Map each workload created for a UnitedDeployment, as (kind, name, uid), to its subset. Includes ReplicaSets."""
+    """Map a UnitedDeployment's workloads and their ReplicaSets, as (kind, name, uid), to their subsets.
+
+    They are the `current` ones, and those that the events `added` created.
+    """
     found = dict(current)
     rows = _filter_by_subset_label(added.filter(_build_workload_filter(key))).order_by("seq")
     for payload in rows.values_list("payload", flat=True).iterator():
         manifest = payload["manifest"]
-        owner, metadata = _owner(manifest), manifest.get("metadata") or {}
+        owner, metadata = _read_controller(manifest), manifest.get("metadata") or {}
         subset = found.get(owner)
         if owner[:2] == (key[0], key[2]):
             subset = (metadata.get("labels") or {}).get(SUBSET_LABEL)
@@ -122,7 +130,7 @@ def _map_workload_subsets(
     return found
 
 
-def _owner(manifest: Manifest) -> tuple[str, str, str]:
+def _read_controller(manifest: Manifest) -> tuple[str, str, str]:
     """Return the (kind, name, uid) of the object's controller, or three empty strings if it has none."""
     for one in (manifest.get("metadata") or {}).get("ownerReferences") or ():
         if one.get("controller"):

@@ -64,7 +64,7 @@ def rows_of(model: type[Model], cluster: Cluster) -> Any:
     """Return the cluster's Node or Pod rows: a QuerySet for the present, or `PastRows` for an earlier event."""
     if not is_past(cluster):
         return model._default_manager.filter(cluster=cluster)
-    return PastRows(model, _rows_at(cluster)[model])
+    return PastRows(model, _get_cached_rows(cluster)[model])
 
 
 def objects_of(cluster: Cluster) -> Iterator[dict[str, Any]]:
@@ -72,11 +72,13 @@ def objects_of(cluster: Cluster) -> Iterator[dict[str, Any]]:
     return objects_at(cluster.pk, cluster.seq) if is_past(cluster) else cluster_objects(cluster)
 
 
-def _rows_at(cluster: Cluster) -> dict[type[Model], list[Any]]:
+def _get_cached_rows(cluster: Cluster) -> dict[type[Model], list[Any]]:
+    """Return the Node and Pod rows as of the cluster's event, by model. They are built on first use."""
     return _cache.get_or_create((cluster.pk, cluster.created, cluster.seq), lambda: _build_rows(cluster))
 
 
 def _build_rows(cluster: Cluster) -> dict[type[Model], list[Any]]:
+    """Return unsaved Node and Pod rows as of the cluster's event, by model. Nodes get their cpu and memory shares."""
     with store.reading(cluster.pk, cluster.seq) as simulation:
         made = prepare(cluster.pk, simulation, read_changes(cluster.pk, simulation), (), everything=True).inserted
     found: dict[type[Model], list[Any]] = {Node: [], Pod: []}
@@ -96,6 +98,7 @@ class PastRows:
         self.model, self._rows = model, rows
 
     def filter(self, *conditions: Q, **exact: Any) -> PastRows:
+        """Return the rows that satisfy all the conditions and keyword lookups, as `QuerySet.filter` does."""
         wanted = Q(*conditions, **exact)
         return PastRows(self.model, [row for row in self._rows if matches(row, wanted)])
 
@@ -131,6 +134,7 @@ class PastRows:
         return Counter(getattr(row, field) for row in self._rows)
 
     def total(self, field: str) -> int:
+        """Return the sum of `field` over the rows."""
         return sum(getattr(row, field) for row in self._rows)
 
 
@@ -149,6 +153,7 @@ def matches(row: Any, wanted: Q) -> bool:
 
 
 def _matches_lookup(row: Any, condition: Any) -> bool:
+    """Return whether the row satisfies a (lookup, value) pair of a `Q`, such as `("name__in", names)`."""
     path, wanted = condition
     name, _, lookup = str(path).partition("__")
     return _LOOKUPS[lookup or "exact"](getattr(row, name), wanted)

@@ -21,14 +21,17 @@ _MAX_LISTED = 5  # the timeline has them all
 
 
 class _Change(NamedTuple):
-    """The stretch in which a pod left its node or got one. If it replaces a pod, `origin` is how that left."""
+    """A pod's leaving its node, or getting one."""
 
-    stretch: Stretch
-    origin: Stretch | None = None
+    stretch: Stretch  # the part of the pod's life that begins with that
+    origin: Stretch | None = None  # if the pod replaces another, how that one left
 
 
 def load_placement_records(cluster: Cluster) -> PlacementRecords:
-    """Some pod is always leaving a mirror, so only a workload's own departures count there."""
+    """Return, for each workload, the latest times that its pods left or got a node, and whether pods have departed.
+
+    Any pod's departure counts for every workload, except in a mirror, which some pod is always leaving.
+    """
     run = find_run(cluster, cluster.seq)
     with reading_lives(cluster, cluster.seq, run) as lives:
         changes = {owner: list(_iterate_changes(family, run.seq)) for owner, family in lives.families.items()}
@@ -46,7 +49,11 @@ def load_placement_records(cluster: Cluster) -> PlacementRecords:
 
 
 def _iterate_changes(family: Family, seq: int) -> Iterator[_Change]:
-    """A new pod replaces the first one that was displaced before it, unless the replicas have changed."""
+    """Yield each departure and each first placement of the family's pods up to event `seq`, in no particular order.
+
+    A new pod replaces the first one that was displaced before it, unless the replicas have changed in between. Its
+    placement and that departure are then one change.
+    """
     displaced = deque[Stretch]()
     for _, stretch in list_departures([family], seq):
         if not stretch.is_displaced:
@@ -70,6 +77,10 @@ def _iterate_changes(family: Family, seq: int) -> Iterator[_Change]:
 
 
 def _describe_change(change: _Change, log: EditLog, zones: Mapping[str, str]) -> RecordedChange:
+    """Return a sentence on a pod that left, was placed, was replaced or moved, with the cycle of a placement.
+
+    A move names the two zones if they differ, and else the nodes. `zones` has each node's zone.
+    """
     stretch, origin = change
     if stretch.ending:
         edit = _find_edit_number(log, stretch)
@@ -88,7 +99,10 @@ def _describe_change(change: _Change, log: EditLog, zones: Mapping[str, str]) ->
 
 
 def _find_edit_number(log: EditLog, departure: Stretch) -> int:
-    """Return the edit that removed the pod, or 0. A drain goes on after its edit while it waits for a budget."""
+    """Return the number of the listed edit that removed the pod, or 0.
+
+    A later eviction from a drained node counts too, because a drain goes on after its edit while it waits for a budget.
+    """
     for edit, row in reversed(list(zip(log.edits, log.rows, strict=True))):
         if row.first_seq <= departure.seq <= row.last_seq:
             return edit.number

@@ -51,7 +51,10 @@ def get_observed_us(cluster: Cluster) -> int:
 
 
 def load_provenance(cluster: Cluster, state: Simulation) -> Provenance | None:
-    """Return what tells reports from the effects of edits in the cluster's `state`, or None if it has no edits."""
+    """Return what the diagnosis of the snapshot says, and which nodes of `state` have been cordoned since.
+
+    With it, a diagnosis tells what the cluster reported from what edits caused. Return None if there are no edits.
+    """
     log = load_edits(cluster.pk, cluster.seq)
     if not log.total:
         return None
@@ -63,11 +66,12 @@ def load_provenance(cluster: Cluster, state: Simulation) -> Provenance | None:
 
 
 def _list_cordoned(state: Simulation) -> list[str]:
+    """Return the names of the cordoned nodes, without those that a simulated autoscaler is still starting."""
     return [node.name for node in list_nodes(state) if node.spec.unschedulable and STARTING not in node.annotations]
 
 
 def _diagnose_snapshot(snapshot: Cluster) -> Provenance:
-    """Return the snapshot's statements, and in `cordons` its own cordoned nodes."""
+    """Diagnose the snapshot and return what that finds, with the snapshot's own cordoned nodes in `cordons`."""
     state = select_visible(store.borrow(snapshot.pk, snapshot.seq)[1])
     audit = _audits.get((snapshot.pk, snapshot.created, snapshot.seq, 0))
     audit = audit or audit_cluster(ProblemFinder(state, steps=DRY_RUN_STEPS))
@@ -83,11 +87,13 @@ def _diagnose_snapshot(snapshot: Cluster) -> Provenance:
 
 
 def _create_finder(cluster: Cluster, state: Simulation, observed_us: int) -> ProblemFinder:
+    """Return a `ProblemFinder` for `state` that tells the snapshot's problems from those of the cluster's edits."""
     provenance = load_provenance(cluster, state)
     return ProblemFinder(state, steps=DRY_RUN_STEPS, observed_us=observed_us, provenance=provenance)
 
 
 def get_audit(cluster: Cluster) -> Audit:
+    """Return the diagnosis of the whole cluster at its event. It is cached, with a count for `peek_problem_count`."""
     observed_us = get_observed_us(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         audit = _audits.get_or_create(
@@ -99,17 +105,20 @@ def get_audit(cluster: Cluster) -> Audit:
 
 
 def audit_state(cluster: Cluster, state: Simulation) -> Audit:
-    """Diagnose a state that the cluster's run will reach, as Problems will then."""
+    """Return the diagnosis of a state that the cluster's run will reach, as Problems will have it, without notes."""
     return audit_cluster(_create_finder(cluster, state, 0), with_notes=False)
 
 
 def peek_audit(cluster: Cluster) -> Audit | None:
-    """Return the result of `get_audit` if it is at hand."""
+    """Return the result of `get_audit` if it is cached, or else None."""
     return _audits.get((cluster.pk, cluster.created, cluster.seq, get_observed_us(cluster)))
 
 
 def get_quick_audit(cluster: Cluster) -> Audit | None:
-    """Return the audit, or None if the cluster is large and has none yet. A mirror would move on before it had one."""
+    """Return the result of `get_audit`, or None if the cluster is large and that is not cached yet.
+
+    A mirror is always diagnosed, because it would move on before it had a cached result.
+    """
     with store.reading(cluster.pk, cluster.seq) as simulation:
         is_large = len(simulation.pods) > _MAX_QUICK_PODS
     if is_large and not hasattr(cluster, "mirror"):
@@ -118,12 +127,12 @@ def get_quick_audit(cluster: Cluster) -> Audit | None:
 
 
 def get_audit_with_warnings(cluster: Cluster) -> Audit:
-    """Return the audit for an answer that may give the all-clear."""
+    """Return the result of `get_audit` with the edits' warnings, for an answer that may give the all-clear."""
     return replace(get_audit(cluster), edit_warnings=load_edit_warnings(cluster))
 
 
 def peek_problem_count(cluster: Cluster) -> int | None:
-    """Return the number of problems if this state has been diagnosed already, because diagnosing can take seconds."""
+    """Return the number of problems if this state has been diagnosed already, or else None, without diagnosing."""
     return _counts.get((cluster.pk, cluster.created, cluster.seq))
 
 
@@ -141,9 +150,11 @@ def get_remedies(cluster: Cluster, finding: Finding) -> list[Remedy]:
 
 
 def _get_advice(cluster: Cluster, finding: Finding) -> _Advice:
+    """Return a finding's remedies, and the fixes after which the next finding's remedy has to work. It is cached."""
     observed_us = get_observed_us(cluster)
 
     def simulate() -> _Advice:
+        """Search and try the finding's remedies in the cluster's state, and return what `_get_advice` caches."""
         with store.reading(cluster.pk, cluster.seq) as simulation:
             return advise_on(_create_finder(cluster, simulation, observed_us), finding)
 
@@ -154,10 +165,10 @@ def _get_advice(cluster: Cluster, finding: Finding) -> _Advice:
 def get_diagnoses(
     cluster: Cluster, simulation: Simulation, pods: Collection[Pod], *, wait: bool = True
 ) -> dict[str, Diagnosis]:
-    """Return the diagnosis that the Problems page has for each of these pods, which must be ones that need it.
+    """Return the diagnosis that the Problems page has for each of these pods, by key. All must pass `needs_diagnosis`.
 
-    All pods share one dry run of the queue for each state. Without `wait`, that of a long queue is not started, and
-    the pods that depend on it are left out. Call this inside `store.reading`.
+    All pods share one dry run of the queue for each state. Without `wait`, that of a long queue is not started, and the
+    pods that depend on it are left out. Call this inside `store.reading`.
     """
     if not pods:
         return {}
@@ -180,7 +191,10 @@ def diagnose_pods(simulation: Simulation, pods: Collection[Pod], observed_us: in
 
 
 def describe_overriding_diagnosis(simulation: Simulation, key: str) -> str:
-    """Return the headline of a queued pod's page if it overrides a single attempt, as when pods compete, or else ""."""
+    """Return the headline of a queued pod's diagnosis if that overrides what one simulated attempt says, or else "".
+
+    It does so, for example, when pods compete for the same room.
+    """
     queued = simulation.queued(key)
     if queued is None or queued.place == IN_FLIGHT or not needs_diagnosis(queued.pod):
         return ""

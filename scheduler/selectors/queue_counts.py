@@ -51,7 +51,7 @@ def compute_queue_counts(cluster_id: int, up_to: int) -> QueueCounts:
     """Return the length of each queue after every recent move up to event `up_to`, excluding undone moves."""
     stretches = store.lineage(cluster_id, up_to)
     after = max(stretches[0].after, up_to - _RECENT_EVENTS)
-    logged = _moves(cluster_id, after, up_to)
+    logged = _load_moves(cluster_id, after, up_to)
     ends = np.searchsorted(logged["seq"], np.maximum(stretches, after), side="right")
     moves = np.concatenate([logged[first:last] for first, last in ends])
     lanes = np.arange(len(QUEUES), dtype=np.int8)[:, None]
@@ -64,7 +64,10 @@ def compute_queue_counts(cluster_id: int, up_to: int) -> QueueCounts:
 
 
 def _sum_moves(cluster_id: int, up_to: int) -> NDArray[np.int32]:
-    """Return the lengths that all moves add up to. The queue itself lacks a pod between its failure and its move."""
+    """Return the length of each of the `QUEUES` at event `up_to`, as the counters of all moves add up to it.
+
+    The queue itself cannot tell, as it lacks a pod between its failure and its move.
+    """
     lengths = np.zeros(len(QUEUES), np.int32)
     with store.reading(cluster_id, up_to) as simulation:
         for move, times in simulation.tally.moves.items():
@@ -74,7 +77,7 @@ def _sum_moves(cluster_id: int, up_to: int) -> NDArray[np.int32]:
     return lengths
 
 
-def _moves(cluster_id: int, after: int, last: int) -> NDArray[Any]:
+def _load_moves(cluster_id: int, after: int, last: int) -> NDArray[Any]:
     """Return at least the moves with after < seq ≤ last that changed a queue's length, including undone ones."""
     key = (store.get_identity(cluster_id), store.pruned_seq(cluster_id))
     known = _cache.get(key)

@@ -12,17 +12,13 @@ from scheduler.selectors.cycles import build_lineage_filter
 
 @dataclass(frozen=True)
 class ReconcilePosition:
-    """The position of the displayed event among a UnitedDeployment's reconciles.
+    """The position of the displayed event among a UnitedDeployment's reconciles."""
 
-    `count` is the number of reconciles up to that event. `number` equals it if the event is itself a past reconcile,
-    and is 0 otherwise. `earlier` and `later` are the seqs of the adjacent reconciles, and `head` is the latest event's.
-    """
-
-    number: int
-    count: int
-    earlier: int | None
-    later: int | None
-    head: int
+    number: int  # equals `count` if the event is itself a past reconcile, and is 0 otherwise
+    count: int  # of the reconciles up to the event
+    earlier: int | None  # the seq of the previous reconcile
+    later: int | None  # the seq of the next one
+    head: int  # the seq of the latest event
 
 
 def locate_reconcile(cluster: Cluster, key: ObjectKey, head: int) -> ReconcilePosition:
@@ -47,6 +43,7 @@ def count_reconciles(cluster_id: int, key: ObjectKey, seq: int) -> int:
 
 
 def query_reconciles(cluster_id: int, key: ObjectKey) -> QuerySet[Event]:
+    """Return all the object's Reconciled events, including undone ones."""
     return Event.objects.filter(cluster_id=cluster_id, object_key="/".join(key), kind="Reconciled")
 
 

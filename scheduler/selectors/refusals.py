@@ -28,17 +28,13 @@ from scheduler.store.visibility import reveal_values
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """The `budgets` would still refuse to evict the `pods`. More than one cover the same pods.
+    """Pods whose eviction disruption budgets would still refuse."""
 
-    Other budgets keep `others` more, which `rest` has by budget.
-    Read no sensitive value from the pods: they are not masked.
-    """
-
-    pods: tuple[Pod, ...]
-    budgets: tuple[PodDisruptionBudget, ...]
-    others: int
+    pods: tuple[Pod, ...]  # read no sensitive value from them: they are not masked
+    budgets: tuple[PodDisruptionBudget, ...]  # if there are several, each covers all these pods
+    others: int  # the number of pods that other budgets keep
     is_drain: bool
-    rest: tuple["Refusal", ...] = ()
+    rest: tuple["Refusal", ...] = ()  # those other pods, by budget
 
 
 _refusals: LRUCache[tuple[object, ...], tuple[Refusal | None]] = LRUCache(256)
@@ -46,7 +42,10 @@ _stuck_drains: LRUCache[tuple[object, ...], tuple[str]] = LRUCache(256)
 
 
 def describe_refusal(cluster: Cluster, seq: int) -> str:
-    """Return a sentence with markup, or ""."""
+    """Return sentences with markup on what blocks a drain or an eviction at event `seq`, or "" if nothing does.
+
+    That is a disruption budget, or pods that stay Terminating on a drained node.
+    """
     refusal, key = find_refusal(cluster, seq), (cluster.pk, cluster.created, seq)
     (stuck,) = _stuck_drains.get_or_create(key, lambda: (_explain_stuck_drain(cluster, seq),))
     if refusal is None:
@@ -70,7 +69,7 @@ def _select_drained_nodes(cluster: Cluster, seq: int, pods: list[Pod]) -> set[st
 
 
 def _list_drained_keys(edit: Edit) -> list[str]:
-    """Return the events' keys of the objects that a drain wrote, or of the pods that a client evicted."""
+    """Return the `object_key` of each event of a drain or, for another edit, of each pod that a client evicted."""
     events = Event.objects.filter(cluster=edit.cluster_id, seq__range=(edit.first_seq, edit.last_seq))
     if edit.is_drain:
         return list(events.values_list("object_key", flat=True))
@@ -81,6 +80,7 @@ def _list_drained_keys(edit: Edit) -> list[str]:
 
 
 def _describe_budgets(refusal: Refusal) -> str:
+    """Return a sentence with markup on which budgets block the drain or the eviction, and one on what others keep."""
     budgets = list_names(make_plain(budget.name) for budget in refusal.budgets)
     is_one, nodes = len(refusal.pods) == 1, sorted({pod.node_name for pod in refusal.pods})
     pods = f"`{make_plain(refusal.pods[0].name)}`" if is_one else count(len(refusal.pods), "pod")
@@ -97,31 +97,42 @@ def _describe_budgets(refusal: Refusal) -> str:
 
 
 def read_run_refusals(cluster: Cluster, ranges: list[store.EventRange]) -> RefusedEvictions | None:
-    """Return what was last refused to a client, if that happened in the run with these ranges."""
+    """Return the evictions last refused to a client, or None unless that happened in the run with these ranges."""
     refused = read_refused_evictions(cluster)
     return refused if refused and is_in_lineage(ranges, refused.first_seq) else None
 
 
 def name_refusing_budgets(refused: RefusedEvictions) -> str:
+    """Return a phrase for the budgets that refused: one by its name, several by their number, or else "a budget"."""
     if len(refused.budgets) == 1:
         return f"budget `{make_plain(refused.budgets[0])}`"
     return count(len(refused.budgets), "budget") if refused.budgets else "a budget"
 
 
 def is_refusal_of(cluster: Cluster, edit: Edit) -> bool:
-    """Return whether a refusal belongs to the edit's command, and not to a later one that wrote nothing."""
+    """Return whether a refusal belongs to the edit's command, and not to a later one that wrote nothing.
+
+    It does if the edit is a drain, if nothing was refused to a client, or if that was in the edit's own session.
+    """
     refused = read_refused_evictions(cluster)
     return edit.is_drain or refused is None or (bool(edit.session) and edit.session == refused.session)
 
 
 def find_refusal(cluster: Cluster, seq: int) -> Refusal | None:
-    """Return what was refused to a client, or else what blocks Podium's own drain at the end of its run."""
+    """Return the evictions that budgets refused to a client and still would at event `seq`. The result is cached.
+
+    Without any, return what blocks Podium's own drain if its run has ended, or else None.
+    """
     refused = read_refused_evictions(cluster)
     key = cluster.pk, cluster.created, seq, refused
     return _refusals.get_or_create(key, lambda: (_load_refusal(cluster, seq, refused),))[0]
 
 
 def _load_refusal(cluster: Cluster, seq: int, refused: RefusedEvictions | None) -> Refusal | None:
+    """Return what budgets still refuse of a client's `refused` evictions, if its command is the latest at event `seq`.
+
+    Otherwise return what they keep of the latest change's blocked drains once the run has ended, or None.
+    """
     with reveal_values(), store.reading(cluster.pk, seq) as state:
         if refused:
             uids = {key: uid for key, uid, refused_seq in refused.pods if refused_seq <= seq}
@@ -138,7 +149,10 @@ def _load_refusal(cluster: Cluster, seq: int, refused: RefusedEvictions | None) 
 
 
 def _select_new_drains(cluster: Cluster, seq: int, nodes: Iterable[str]) -> list[str]:
-    """Keep the nodes whose drain began with the latest change or after it. A retry explains each later block."""
+    """Keep the nodes whose blocked drain began with the latest change or after it. Without an edit, keep all.
+
+    An older drain is blocked again only after a retry, so a new one has more blocks than retries since the change.
+    """
     edit_seq = find_latest_change(cluster, seq).first_seq
     if not edit_seq:
         return list(nodes)
@@ -149,6 +163,7 @@ def _select_new_drains(cluster: Cluster, seq: int, nodes: Iterable[str]) -> list
 
 
 def _check_budgets(state: Simulation, pods: list[Pod], *, is_drain: bool) -> Refusal | None:
+    """Return those of the pods whose eviction the budgets would refuse, grouped by budget, or else None."""
     api = EvictionApi(state)
     kept = sorted(filter(api.check, pods), key=lambda pod: (pod.node_name, pod.key))
     if not kept:

@@ -44,7 +44,10 @@ class Rejection:
     cluster_id: int | None = None
 
     def decide(self, finder: ReasonFinder, pod: Pod) -> None:
-        """Look for the deciding reason, which the stored rejections do not show. Call this inside `store.reading`."""
+        """Set `deciding` to the reason that keeps the pod Pending, if `finder` finds one, unless `is_decided`.
+
+        The stored rejections do not show it. Call this inside `store.reading`.
+        """
         if not self.is_decided:
             could_try = not finder.is_exhausted
             self.deciding = finder.find(pod, self.refusals)
@@ -72,7 +75,10 @@ _filter_results: LRUCache[tuple[store.Identity, int], FilterResults] = LRUCache(
 
 
 def decide_rejections(cluster_id: int, state: SimulationState, rejections: dict[str, Rejection], attempts: int) -> None:
-    """Find the pods' deciding reasons in a stored state. The filters run again only after an object has changed."""
+    """Call `decide` on each pod's rejection, by pod key, with a stored state.
+
+    The filters run for at most `attempts` different pods. Their results are cached until an object changes.
+    """
     if not rejections:
         return
     results_key = store.get_identity(cluster_id), store.find_unchanged_seq(cluster_id, state.seq)
@@ -83,9 +89,7 @@ def decide_rejections(cluster_id: int, state: SimulationState, rejections: dict[
 
 
 def get_last_rejections(cluster_id: int, keys: Iterable[str], up_to: int) -> dict[str, Rejection]:
-    """Map each pod (`namespace/name`) to the rejections of its latest cycle as of `up_to`.
-    Omit pods without a cycle.
-    """
+    """Map each pod (`namespace/name`) to the rejections of its latest finished cycle as of `up_to`, if it has one."""
     ended = get_latest_events(cluster_id, "CycleFinished", keys, up_to)
     if not ended:
         return {}
@@ -155,6 +159,7 @@ def _can_catch_up(cluster_id: int, after: int, up_to: int) -> bool:
 
 
 def _catch_up(cluster_id: int, kind: str, known: CachedEvents, up_to: int) -> Newest:
+    """Return the latest events of the pods in `known`, brought up to event `up_to`. `known` is not modified."""
     newest = dict(known.newest)
     for row in reversed(store.newest_of_kind(cluster_id, kind, known.seq, up_to, MAX_CATCH_UP_EVENTS)):
         if row.payload["pod"] in newest:
@@ -163,6 +168,7 @@ def _catch_up(cluster_id: int, kind: str, known: CachedEvents, up_to: int) -> Ne
 
 
 def _query_latest_events(cluster_id: int, kind: str, pods: list[str], up_to: int) -> Newest:
+    """Map each pod (`namespace/name`) to its latest event of `kind` as of `up_to`, or to None, without the cache."""
     if not pods:
         return {}
     newest: Newest = dict.fromkeys(pods)

@@ -8,9 +8,9 @@ from scheduler.engine.state.owners import controller_of
 
 
 def complete_controller_revision(manifest: Manifest) -> Manifest:
-    """Return it with `data` as a patch, and with the template's labels, by which kubectl selects it.
+    """Return the manifest with `data` as a patch, and with its template's labels, by which kubectl selects it.
 
-    That of a UnitedDeployment, and one that was imported without its template, are returned as they are.
+    A revision without a template or a controller, or of a UnitedDeployment, is returned as it is.
     """
     revision = cast(ControllerRevision, decode("ControllerRevision", manifest))
     owner, template = controller_of(revision), revision.template

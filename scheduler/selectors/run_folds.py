@@ -36,6 +36,7 @@ class RunFold(Generic[_Value]):
         begin: Callable[[int, int], _Value],
         advance: Callable[[int, _Value, Sequence[store.EventRange]], tuple[_Value, int]],
     ) -> None:
+        """Keep the two functions that the class describes, and create empty caches."""
         self._begin, self._advance = begin, advance
         self._spans = LRUCache[tuple[store.Identity, int], list[_Span[_Value]]](_CACHED_RUNS)
         self._results = LRUCache[tuple[object, ...], _Value](_CACHED_RESULTS)
@@ -55,6 +56,10 @@ class RunFold(Generic[_Value]):
         return self._results.put(key, value)
 
     def _fold(self, cluster_id: int, seq: int, oldest_seq: int) -> _Value:
+        """Return the value at event `seq`, advanced from the nearest cached span of its run, and cache the new span.
+
+        Without a span, begin at the run's start, which is at or before `oldest_seq`.
+        """
         lineage = store.lineage(cluster_id, max(seq, oldest_seq))
         start_seq = max(min(oldest_seq, last) for after, last in lineage if after < oldest_seq)
         key = store.get_identity(cluster_id), start_seq

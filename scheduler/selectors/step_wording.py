@@ -72,7 +72,7 @@ _ObjectChange = ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted
 
 
 class _Clause(NamedTuple):
-    """`subject` does `verb` and `complement` to `target`. `detail` and `cause` follow."""
+    """A part of a sentence: `subject` does `verb` and `complement` to `target`. `detail` and `cause` follow."""
 
     subject: ObjectKey
     verb: str  # an infinitive
@@ -86,10 +86,11 @@ class _Clause(NamedTuple):
 def describe_events(
     events: Sequence[Event], *, starts_controllers: bool = False, find_stretch: FindStretch | None = None
 ) -> str:
-    """Return a few sentences, with names in backticks. They speak of the step's last moment, unless they say otherwise.
+    """Return a few sentences on what a step's events do, with names in backticks.
 
-    With `find_stretch`, a move or an eviction has the cause that the pod's life gives.
-    `starts_controllers` is only a released argument.
+    They speak of the step's last moment, unless they say otherwise. With `find_stretch`, a move or an eviction has the
+    cause that the pod's life gives. `starts_controllers` adds that controllers are switched on, and is kept only for
+    compatibility.
     """
     return join_sentences(*split_description(events, starts_controllers=starts_controllers, find_stretch=find_stretch))
 
@@ -116,6 +117,10 @@ def split_description(
 
 
 def _describe_changes(events: Sequence[Event], find_stretch: FindStretch | None) -> list[str]:
+    """Return a sentence for each kind of change in the events, apart from cycles. Similar changes share a sentence.
+
+    The sentences are not capitalized. An object that is created here is not also said to be scaled or updated.
+    """
     groups: defaultdict[tuple[str, ...], list[_Clause]] = defaultdict(list)
     clauses = list(_iterate_clauses(events, find_stretch))
     created = {clause.target for clause in clauses if clause.verb == "create"}
@@ -144,7 +149,10 @@ def _link_groups(groups: list[list[_Clause]]) -> list[str]:
 
 
 def _describe_scale_ups(events: Sequence[Event]) -> dict[ObjectKey, str]:
-    """Say for which pods each autoscaler adds nodes. Its Events name only the first pod of each controller."""
+    """Map each autoscaler that adds nodes in these events to a phrase such as "for pods such as `default/web`".
+
+    Its Events name only the first pod of each controller.
+    """
     pods: defaultdict[ObjectKey, list[str]] = defaultdict(list)
     for change in (event.happening for event in events):
         if isinstance(change, EventRecorded) and change.reason in _SCALE_UP_REASONS:
@@ -153,16 +161,22 @@ def _describe_scale_ups(events: Sequence[Event]) -> dict[ObjectKey, str]:
 
 
 def _find_cause(event: Event, find_stretch: FindStretch | None) -> str:
+    """Return the cause that the pod's life gives for what this event did to the pod, or "" if none is known."""
     stretch = find_stretch(format_name(_read_key(event.happening)), event.seq) if find_stretch else None
     return stretch.cause if stretch and stretch.seq == event.seq else ""
 
 
 def describe_carried_edits(events: Iterable[Event]) -> list[str]:
+    """Return a sentence for each edit of a replaced run that these events repeat or skip."""
     steps = (event.happening for event in events if isinstance(event.happening, ScenarioStepPlayed))
     return [describe_carried_edit(step.name, step.refused) for step in steps if step.edit_seq]
 
 
 def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
+    """Return a sentence on a cycle's result: the pod's node, the pods that it preempts, or its failure.
+
+    The step's `events` tell to which queue a failed pod moves.
+    """
     decision, observation = cycle.decision, cycle.observation
     if observation and observation.scheduler is not None:
         subject = name_observed_scheduler(observation)
@@ -188,6 +202,7 @@ def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
 
 
 def _describe_quiet(events: Sequence[Event]) -> str:
+    """Return a sentence for events with no visible change, such as that statuses are updated or the clock advances."""
     kinds = {type(event.happening) for event in events}
     if Reconciled in kinds:
         return "Controllers reconcile, and create or delete no pod."
@@ -199,6 +214,10 @@ def _describe_quiet(events: Sequence[Event]) -> str:
 
 
 def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) -> Iterator[_Clause]:
+    """Yield a clause for each change in the events that is worth telling, apart from the cycles' results.
+
+    A change to an object is attributed to the controller that last began to act at the same instant.
+    """
     actor: ObjectKey | None = None
     played: ObjectKey | None = None
     at_us = None
@@ -251,16 +270,22 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
 
 
 def _concerns_pod(change: EventPayload, pods: set[str]) -> bool:
+    """Return whether the change is a patch of, or an Event about, one of the pods with these keys."""
     is_pod = isinstance(change, EventRecorded | ObjectPatched) and change.object_kind == "Pod"
     return is_pod and format_name(_read_key(change)) in pods
 
 
 def _begins_deletion(change: _ObjectChange, cause: str) -> bool:
+    """Return whether the change deletes or terminates its object for `cause`, and is not just a pod's final stop."""
     has_stopped = isinstance(change, ObjectDeleted) and change.has_stopped
     return not has_stopped and _name_change(change)[1] == cause
 
 
 def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> Iterator[_Clause]:
+    """Yield one clause on what happened to an object, which names `actor`, the controller at work, if it did that.
+
+    Yield none for a preemption or the write of a repeated edit, which other sentences name.
+    """
     key = _read_key(change)
     verb, cause = _name_change(change)
     if isinstance(change, ObjectDeleted) and change.has_stopped:
@@ -286,7 +311,7 @@ def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> I
 
 
 def _iterate_subset_clauses(change: ObjectPatched, at_us: int) -> Iterator[_Clause]:
-    """Yield the subsets that the Adaptive strategy has just given up on, or tries again."""
+    """Yield a clause for each subset that this status patch marks unschedulable, or no longer so, at `at_us`."""
     now = format_second(at_us)
     for subset in read_field(change.patch.get("status"), Status, Status()).subset_statuses:
         condition = find_condition(subset.conditions, SCHEDULABLE)
@@ -299,7 +324,7 @@ def _iterate_subset_clauses(change: ObjectPatched, at_us: int) -> Iterator[_Clau
 
 
 def _name_change(change: _ObjectChange) -> tuple[str, str]:
-    """Return the verb for a change and, if it is a deletion, its cause."""
+    """Return the verb for a change ("create", "delete", "scale" or "update"), and a deletion's cause or else ""."""
     if isinstance(change, ObjectAdded):
         return "create", ""
     if isinstance(change, ObjectDeleted):
@@ -313,6 +338,7 @@ def _name_change(change: _ObjectChange) -> tuple[str, str]:
 
 
 def _makes_ready(change: EventPayload) -> bool:
+    """Return whether the change patches only a pod's status, to just the true conditions PodScheduled and Ready."""
     if not isinstance(change, ObjectPatched) or change.object_kind != "Pod" or list(change.patch) != ["status"]:
         return False
     conditions = (change.patch["status"] or {}).get("conditions") or ()
@@ -321,10 +347,12 @@ def _makes_ready(change: EventPayload) -> bool:
 
 
 def _read_key(change: EventPayload) -> ObjectKey:
+    """Return the key of the object that the change is about."""
     return parse_subject_key(get_subject_key(change))
 
 
 def _join_clauses(clauses: Sequence[_Clause]) -> str:
+    """Return similar clauses as one sentence with no full stop, merging their subjects, targets and causes."""
     subjects = list(dict.fromkeys(clause.subject for clause in clauses))
     targets = list(dict.fromkeys(clause.target for clause in clauses if clause.target))
     verb = clauses[0].verb
@@ -341,6 +369,10 @@ def _join_clauses(clauses: Sequence[_Clause]) -> str:
 
 
 def _name_objects(keys: Sequence[ObjectKey]) -> str:
+    """Return a phrase for objects of one kind: one by its kind and name, or several by their number.
+
+    A single pod has only its name. Autoscalers and fixed actors, such as the scenario, are always named.
+    """
     kind = keys[0][0]
     if keys[0] in (_SCENARIO, _NODE_CONTROLLER, _GARBAGE_COLLECTOR):
         return kind
@@ -353,9 +385,11 @@ def _name_objects(keys: Sequence[ObjectKey]) -> str:
 
 
 def _count_objects(keys: Sequence[ObjectKey]) -> str:
+    """Return the number and the kind of the objects, such as "3 pods"."""
     noun = _name_kind(keys[0][0])
     return count(len(keys), noun, pluralize_kind(noun))
 
 
 def _name_kind(kind: str) -> str:
+    """Return a kind as a sentence has it: "pod", "node" or "subset", or else its name in the API."""
     return kind.lower() if kind in ("Pod", "Node", "Subset") else api_kind(kind)

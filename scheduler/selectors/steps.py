@@ -46,33 +46,35 @@ _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
 
 class Outlook(NamedTuple):
-    """What the next step does after `wait_us`, also in `brief`, or else the run's `end`."""
+    """What comes next: a step, or the end of the run."""
 
-    step: str = ""
-    wait_us: int = 0
-    brief: str = ""
-    end: RunEnd | None = None
+    step: str = ""  # sentences on what the next step does
+    wait_us: int = 0  # the time that passes before it, or 0 if that is too short to mention
+    brief: str = ""  # a shorter form of `step`, if that pops a pod
+    end: RunEnd | None = None  # set if no step is left
 
     @property
     def is_known(self) -> bool:
+        """Whether it has a next step or the run's end to tell."""
         return bool(self.step or self.end)
 
     @property
     def text(self) -> str:
+        """The text of the run's end, or else of the next step, after its wait if it has one ("In 5s: ...")."""
         if self.end:
             return self.end.text
         return f"In {format_wait(self.wait_us)}: {self.step}" if self.wait_us else self.step
 
 
 class Steps(NamedTuple):
-    """The steps on either side of a position. `last` is "" at the first event, and `cycle` is that step's, if any."""
+    """The steps on either side of a position."""
 
-    last: str
+    last: str  # sentences on the last step, or "" if there is none
     outlook: Outlook
-    progress: str = ""
-    cycle: int | None = None
-    besides_cycle: str = ""
-    is_own_cycle: bool = False  # whether a client of the Kubernetes API decided it
+    progress: str = ""  # a sentence on the workload that is changing
+    cycle: int | None = None  # the number of the last step's cycle
+    besides_cycle: str = ""  # `last` without the sentence on the cycle
+    is_own_cycle: bool = False  # whether the user's own scheduler decided that cycle, through the Kubernetes API
     is_edit: bool = False  # whether `last` tells of an edit
 
 
@@ -84,6 +86,7 @@ class _Narrator(NamedTuple):
     names_users: bool
 
     def name_actor(self, seq: int) -> str:
+        """Return the name of the user who wrote event `seq`, or "Somebody" if it has none or users are not named."""
         actors = EventRow.objects.values_list("actor", flat=True)
         actor = actors.get(cluster=self.cluster.pk, seq=seq) if self.names_users else ""
         return actor or "Somebody"
@@ -94,18 +97,14 @@ _outlooks: LRUCache[tuple[int, datetime, int], Outlook] = LRUCache(64)
 
 @dataclass(frozen=True, slots=True)
 class _StepSummary:
-    """Sentences with names in backticks. `last` is "" at the start.
+    """The last and the next step, in sentences with names in backticks."""
 
-    If nothing is left (`is_done`), `next` says how things stand, `has_problems` whether pods are Pending or missing,
-    and `has_timer` whether the clock could still be advanced to a retry. `progress` is that of a changing workload.
-    """
-
-    last: str
-    next: str
-    is_done: bool
-    has_problems: bool
-    has_timer: bool
-    progress: str = ""
+    last: str  # "" at the start
+    next: str  # if `is_done`, how things stand
+    is_done: bool  # whether no step is left
+    has_problems: bool  # whether the run ends with pods Pending or missing
+    has_timer: bool  # whether the run has ended, but the clock could still be advanced to a retry
+    progress: str = ""  # of a changing workload
 
 
 def summarize_step(
@@ -117,9 +116,10 @@ def summarize_step(
     with_progress: bool = False,
     is_thrifty: bool = False,
 ) -> _StepSummary:
-    """With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds.
+    """Return texts on the last step and the next one, from `describe_steps`, with flags on how the run has ended.
 
-    `is_thrifty` is deprecated, and has no effect.
+    With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds. `is_thrifty` is
+    deprecated, and has no effect.
     """
     may_predict = not is_quick or not _is_large(cluster)
     steps = describe_steps(cluster, position, by_phase=by_phase, may_predict=may_predict, with_progress=with_progress)
@@ -140,7 +140,11 @@ def describe_steps(
     may_simulate: bool = True,
     history: History | None = None,
 ) -> Steps:
-    """Without `may_simulate`, the outlook stays unknown if only a simulation would tell it.
+    """Return what the step before `position` did, and what the next one will do, from the log or else by a prediction.
+
+    With `by_phase`, a step is one phase of a cycle. Without `may_predict`, nothing is predicted, and `with_progress`
+    adds no sentence on the changing workload. Without `may_simulate`, the outlook stays unknown if only a simulation
+    would tell it. Without `names_users`, whoever made an edit in the past is "Somebody".
 
     Pass the `history` at this position, with the same `by_phase`, if it is at hand.
     """
@@ -160,7 +164,7 @@ def describe_steps(
         if behind and behind[1].end.order > history.here.order and state.open_cycle is None:
             outlook = Outlook("Finish this step.")
         elif ahead is not None:
-            outlook = _describe_recorded(narrator, state, ahead, phase, by_phase)
+            outlook = _describe_recorded_next_step(narrator, state, ahead, phase, by_phase)
         elif history.is_undone:
             outlook = Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
@@ -178,20 +182,24 @@ def describe_steps(
 
 
 def _find_cycle(events: Sequence[Event]) -> int | None:
+    """Return the number of the first cycle that finishes in these events, or None."""
     return next((event.happening.number for event in events if isinstance(event.happening, CycleFinished)), None)
 
 
 def _ends_own_cycle(event: Event) -> bool:
+    """Return whether the event finishes a cycle of the user's own scheduler, a client of the Kubernetes API."""
     observation = event.happening.observation if isinstance(event.happening, CycleFinished) else None
     return observation is not None and observation.scheduler is not None
 
 
 def _find_stretch(cluster: Cluster, run: RecordedRun, pod: str, seq: int) -> Stretch | None:
+    """Return the stretch of the pod's life in `run` at event `seq`: where it was then, and why. None if it has none."""
     with reading_lives(cluster, run.seq, run) as lives:
         return lives.find_stretch(pod, seq)
 
 
 def _is_large(cluster: Cluster) -> bool:
+    """Return whether the cluster has more than `_MAX_QUICK_ROWS` pods, or nodes, or other objects."""
     return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
 
 
@@ -209,6 +217,7 @@ def find_next_pod(cluster: Cluster, seq: int) -> str | None:
 
 
 def _find_popped_pod(step: Step) -> str | None:
+    """Return the key of the pod whose cycle the step starts, or finishes with its first event, or else None."""
     for place, event in enumerate(step.events):
         change = event.happening
         if isinstance(change, CycleStarted) or (isinstance(change, CycleFinished) and not place):
@@ -217,7 +226,7 @@ def _find_popped_pod(step: Step) -> str | None:
 
 
 def describe_finished_run(cluster: Cluster) -> str:
-    """Return how things stand if nothing is left to step, or else ""."""
+    """Return sentences on how things stand in the cluster's latest state if nothing is left to step, or else ""."""
     cluster = Cluster.objects.get(pk=cluster.pk)
     with store.reading(cluster.pk, cluster.seq) as state:
         outlook = _predict_step(cluster, state, _get_phase(state), by_phase=False)
@@ -225,19 +234,24 @@ def describe_finished_run(cluster: Cluster) -> str:
 
 
 def load_refused_steps(cluster: Cluster, after_seq: int) -> list[ScenarioStepPlayed]:
+    """Return the scenario steps and repeated edits that were refused after event `after_seq`, oldest first."""
     rows = EventRow.objects.filter(cluster=cluster, seq__gt=after_seq, kind="ScenarioStepPlayed").order_by("seq")
     payloads = rows.values_list("payload", flat=True).iterator()
     return [msgspec.convert(payload, ScenarioStepPlayed) for payload in payloads if payload.get("refused")]
 
 
 def _get_phase(state: Simulation) -> str:
+    """Return the last phase that the open cycle has reached, or "" if no cycle is open."""
     if state.open_cycle is None:
         return ""
     return state.open_cycle.phase or "Pop"
 
 
 def _describe_last(narrator: _Narrator, state: Simulation, step: Step, phase: str) -> tuple[str, str]:
-    """Return what the step's cycle did, if it has one, and what else happened."""
+    """Return the sentence on the last step's cycle, or "" without one, and the sentences on what else it did.
+
+    For a cycle that is still open, the first only names its `phase` and its pod.
+    """
     if step.edit:
         return "", _describe_edit(narrator, step.edit)
     if state.open_cycle is not None:
@@ -246,6 +260,10 @@ def _describe_last(narrator: _Narrator, state: Simulation, step: Step, phase: st
 
 
 def _describe_edit(narrator: _Narrator, events: store.EventRange) -> str:
+    """Return sentences on the edit with these events: its number, action and subject.
+
+    For an edit in the past, also say who went back to make it, and which later edits it repeats or skips at once.
+    """
     cluster = narrator.cluster
     number, edit = load_numbered_edit(cluster, events.after + 1)
     change = describe_edit(cluster, edit)
@@ -257,7 +275,13 @@ def _describe_edit(narrator: _Narrator, events: store.EventRange) -> str:
     return " ".join(sentences)
 
 
-def _describe_recorded(narrator: _Narrator, state: Simulation, step: Step, phase: str, by_phase: bool) -> Outlook:
+def _describe_recorded_next_step(
+    narrator: _Narrator, state: Simulation, step: Step, phase: str, by_phase: bool
+) -> Outlook:
+    """Return the outlook for a next `step` that the log already has: an edit, a cycle or a wait for other changes.
+
+    `state` precedes the step, and `phase` is the one that its open cycle has reached.
+    """
     if step.edit:
         return Outlook(_describe_edit(narrator, step.edit))
     if state.open_cycle is not None:
@@ -272,6 +296,11 @@ def _describe_recorded(narrator: _Narrator, state: Simulation, step: Step, phase
 def _predict_step(
     cluster: Cluster, state: Simulation, phase: str, by_phase: bool, may_simulate: bool = True
 ) -> Outlook:
+    """Return the outlook beyond the log: the open cycle goes on, the queue's head is popped, or else time passes.
+
+    What a wait brings takes a simulation, which is cached. Without `may_simulate` or a cached result, the outlook is
+    unknown.
+    """
     if state.open_cycle is not None:
         return Outlook(_describe_open_cycle(state, phase, by_phase))
     if (head := state.queue.head()) is not None:
@@ -283,6 +312,7 @@ def _predict_step(
 
 
 def _predict_wait(cluster: Cluster, state: Simulation) -> Outlook:
+    """Simulate on a copy up to the next visible change, and return its outlook, or the run's end if none comes."""
     load_facts = partial(load_snapshot_facts, cluster.pk)
     failures = recall_failures(cluster.pk, state.seq)
     if not has_ended(cluster, state.seq) and (events := preview_change(state, failures, load_facts)):
@@ -292,6 +322,7 @@ def _predict_wait(cluster: Cluster, state: Simulation) -> Outlook:
 
 
 def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
+    """Return a sentence on the open cycle's next step: the phase after `phase` with `by_phase`, or else its finish."""
     cycle = state.cycle_for_open()
     if not by_phase:
         return f"Finish scheduling `{cycle.pod.key}`."
@@ -301,6 +332,7 @@ def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
 
 
 def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> Outlook:
+    """Return the outlook of a step that begins the pod's cycle, with why it is next if it heads the queue."""
     action = f"{'Pop' if by_phase and state.queued(pod) else 'Schedule'} `{pod}`"
     head = state.queue.head()
     if head is None or head.key != pod:  # a real scheduler's choice
@@ -316,13 +348,14 @@ def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> Outlook:
 
 
 def _describe_wait(state: Simulation, events: Sequence[Event], find_stretch: FindStretch) -> Outlook:
+    """Return the outlook of a step with these events: what they do, and the time until the last, if it is notable."""
     text = describe_events(events, find_stretch=find_stretch)
     wait_us = events[-1].at_us - state.now_us
     return Outlook(text, wait_us if wait_us >= NOTABLE_WAIT_US else 0)
 
 
 def format_wait(wait_us: int) -> str:
-    """Round a wait up, as the queue's cards do: to a tenth of a second below ten seconds, and else to a second."""
+    """Return a wait as text such as "2.5s", rounded up to a tenth of a second, or from ten seconds on to a second."""
     if wait_us < 10 * SECOND_US:
         return f"{math.ceil(wait_us * 10 / SECOND_US) / 10:g}s"
     return age(math.ceil(wait_us / SECOND_US) * SECOND_US)

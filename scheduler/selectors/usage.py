@@ -48,10 +48,15 @@ def usage(simulation: Simulation) -> Usage:
 
 
 def _select_rows(column: NDArray[np.int64], rows: NDArray[np.int64]) -> NDArray[np.int64]:
+    """Return a copy of the column's values at `rows`, or zeros if the column is empty."""
     return column[rows].copy() if len(column) else np.zeros(len(rows), np.int64)
 
 
 def _add_node_usage(info: NodeInfo, at: int, size: int, allocatable: dict[str, Any], requested: dict[str, Any]) -> None:
+    """Write a node's allocatable and requested amounts at index `at` of the arrays in the two dicts.
+
+    A resource that only this node offers gets new arrays of length `size`.
+    """
     offered = node_allocatable(info.node) if info.node else {}
     for name in {*allocatable, *(offered.keys() - {"pods"})}:
         allocatable.setdefault(name, np.zeros(size, np.int64))[at] = offered.get(name, 0)

@@ -17,14 +17,14 @@ _MAX_CAUSES = 3  # of one workload; more would bury the other lines
 
 
 class WorkloadCause(NamedTuple):
-    """Sentences with markup."""
+    """Why a workload has a problem, in sentences with markup."""
 
     text: str
     reason: str  # shorter, so that workloads can share it
 
 
 def index_causes(audit: Audit, state: SimulationState, *, has_ended: bool) -> dict[ObjectKey, WorkloadCause]:
-    """Return the cause of each top-level owner in `state` that has one.
+    """Map each top-level owner in `state` for which the audit has causes to their joined description.
 
     Until the run has ended, a pod that is yet to be created or scheduled gives no cause.
     """
@@ -39,6 +39,11 @@ def index_causes(audit: Audit, state: SimulationState, *, has_ended: bool) -> di
 
 
 def _is_cause(symptom: Symptom, *, has_ended: bool) -> bool:
+    """Return whether a symptom is shown as a cause of its workload.
+
+    Once the run has ended, all are but notes that affect no pod. Before that, only problems are, and not those that may
+    merely await the scheduler or a controller.
+    """
     if has_ended:
         return symptom.status is not Status.NOTE or symptom.affected > 0
     diagnosis = symptom.problem.diagnosis if symptom.problem else None
@@ -48,7 +53,10 @@ def _is_cause(symptom: Symptom, *, has_ended: bool) -> bool:
 
 
 def _join_causes(found: list[tuple[Finding, Symptom]]) -> WorkloadCause:
-    """Join a workload's causes, each with its number of pods. Of those that differ only in an object, one is shown."""
+    """Return the first few causes of a workload as one text, and a shorter reason. Several get their numbers of pods.
+
+    Of those with the same code, only the first is shown, unless they are conflicts. The text counts the ones left out.
+    """
     explained = {finding.title for finding, symptom in found if symptom.state != "Terminating"}
     found = [(one, symptom) for one, symptom in found if symptom.state != "Terminating" or one.title not in explained]
     distinct = {(finding.title, symptom.cause.text): (finding, symptom) for finding, symptom in found}
@@ -60,14 +68,14 @@ def _join_causes(found: list[tuple[Finding, Symptom]]) -> WorkloadCause:
     omitted = len(distinct) - len(shown)
     texts = [join_sentences(_describe_cause(symptom), _describe_doubt(one, symptom)) for one, symptom in shown]
     if len(distinct) > 1:
-        texts = [_count_affected(symptom) + text for (_, symptom), text in zip(shown, texts, strict=True)]
+        texts = [_format_affected_prefix(symptom) + text for (_, symptom), text in zip(shown, texts, strict=True)]
     rest = f"Problems has {count(omitted, 'more cause')}." if omitted else ""
     reasons = dict.fromkeys(_abridge_cause(finding, symptom) for finding, symptom in shown)
     return WorkloadCause(join_sentences(*texts, rest), join_sentences(*reasons))
 
 
 def _abridge_cause(finding: Finding, symptom: Symptom) -> str:
-    """Return the cause without the workload's own objects and amounts."""
+    """Return a short form of the cause, mostly its finding's title, without the workload's own objects and amounts."""
     cause = symptom.cause
     if cause.has(Trait.CONFLICT):
         return f"{capitalize(cause.title)}."
@@ -77,17 +85,24 @@ def _abridge_cause(finding: Finding, symptom: Symptom) -> str:
 
 
 def _describe_doubt(finding: Finding, symptom: Symptom) -> str:
-    """Return what may make the cause wrong. That a problem is new is left to the line's counts."""
+    """Return a sentence on what may make the cause wrong, or "".
+
+    That the problem is new is not mentioned, because the counts in the workload's line show it.
+    """
     provenance = finding.provenance and replace(finding.provenance, symptoms=frozenset())
     return replace(finding, symptoms=(symptom,), provenance=provenance).describe_doubt()
 
 
-def _count_affected(symptom: Symptom) -> str:
+def _format_affected_prefix(symptom: Symptom) -> str:
+    """Return a prefix such as "**3 Pending:** ", or "" if the symptom has no affected pods or no state."""
     return f"**{symptom.affected:,} {symptom.state}:** " if symptom.affected and symptom.state else ""
 
 
 def _describe_cause(symptom: Symptom) -> str:
-    """Return the cause's text, after its title if that adds its subject."""
+    """Return the cause's text or, if that does not name the other object that is at fault, its title and detail.
+
+    A conflict always keeps its text. A node's fault is worded by `_describe_node_fault`.
+    """
     cause = symptom.cause
     if cause.has(Trait.CONFLICT) or cause.subject == symptom.subject or not cause.title:
         return cause.text
@@ -98,7 +113,7 @@ def _describe_cause(symptom: Symptom) -> str:
 
 
 def _describe_node_fault(title: str, cause: RootCause) -> str:
-    """Return what the node does to the workload, and the title. The cause's text would only repeat the title."""
+    """Return a sentence on what the node does to the workload, and then `title`, unless that only repeats a cordon."""
     link = cause.path[0]
     is_restated = cause.code == "node-cordoned" and cause.subject[2] in link.nodes
     return link.text if is_restated else join_sentences(link.text, f"{title}.")

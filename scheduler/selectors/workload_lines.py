@@ -89,6 +89,8 @@ class _Baseline:
 
 
 class WorkloadLines(NamedTuple):
+    """The lines of the board's table at one event."""
+
     lines: Sequence[WorkloadLine]
     subjects: Sequence[WorkloadLine]  # those that the headline is about
     earlier_families: Mapping[ObjectKey, Family]  # before the change
@@ -100,7 +102,10 @@ _baselines: LRUCache[tuple[object, ...], _Baseline] = LRUCache(
 
 
 def load_workload_lines(cluster: Cluster, log: EditLog, seq: int, end: RunEnd | None) -> WorkloadLines:
-    """Return the lines at event `seq`, whose edits are `log`. Pass the `end` of the run if it has ended there."""
+    """Return a line for each workload or bare pod, comparing it at event `seq` with itself before the latest change.
+
+    `log` has the edits at that event. Pass the `end` of the run if it has ended there.
+    """
     change = log.latest_change
     with reveal_values():  # no count depends on a sensitive value, and a masked state shares no work with the last one
         with store.reading(cluster.pk, seq) as state:
@@ -128,17 +133,21 @@ def load_workload_lines(cluster: Cluster, log: EditLog, seq: int, end: RunEnd | 
 
 
 def _read_baseline(state: Simulation) -> _Baseline:
+    """Return the state's workload summaries and families, as a baseline without lines yet."""
     return _Baseline(summarize_workloads(state), get_families(state).by_owner)
 
 
 def _update_lines(
     cluster: Cluster, baseline: _Baseline, summaries: _Summaries, since: int, seq: int
 ) -> dict[ObjectKey, WorkloadLine]:
-    """Return a line for each owner. Only those whose summary has changed since the last call are compared again."""
+    """Return a line for each owner in the baseline (event `since`) or in `summaries` (event `seq`).
+
+    The lines are kept in `baseline`, and only those whose summary has changed since the last call are compared again.
+    """
     lines = dict(baseline.lines)  # other threads may be at other events
     current = dict.fromkeys(baseline.summaries) | dict(summaries)
     stale = [owner for owner in current if owner not in lines or lines[owner].after is not current[owner]]
-    compared = [_compare(owner, baseline.summaries.get(owner), current[owner]) for owner in stale]
+    compared = [_compare_summaries(owner, baseline.summaries.get(owner), current[owner]) for owner in stale]
     if any(left for _, left in compared):
         with reading_lives(cluster, seq) as lives:
             compared = [(_add_exits(line, left, lives, since, seq), left) for line, left in compared]
@@ -147,10 +156,10 @@ def _update_lines(
     return dict(baseline.lines)
 
 
-def _compare(
+def _compare_summaries(
     owner: ObjectKey, before: WorkloadSummary | None, after: WorkloadSummary | None
 ) -> tuple[WorkloadLine, list[Pod]]:
-    """Return a line as it is during a run, and the pods that have left."""
+    """Return the owner's line as it is during a run, and the pods that have left their nodes since `before`."""
     is_lacking = _is_lacking(after)
     place = Place.WAITING if is_lacking else Place.UNCHANGED
     if before is after:
@@ -178,6 +187,10 @@ def _compare(
 
 
 def _is_lacking(summary: WorkloadSummary | None) -> bool:
+    """Return whether the workload is short of ready replicas, is stuck, or has failed, stranded or waiting pods.
+
+    Stranded DaemonSet or static pods do not count. A workload that does not exist lacks nothing.
+    """
     if summary is None:
         return False
     is_stranded = summary.stranded and not summary.is_node_bound
@@ -185,16 +198,21 @@ def _is_lacking(summary: WorkloadSummary | None) -> bool:
 
 
 def _index_placed_pods(summary: WorkloadSummary | None) -> dict[tuple[str, str | None], Pod]:
+    """Return the workload's pods that have a node, by key and UID."""
     pods = summary.pods if summary else ()
     return {(pod.key, pod.metadata.uid): pod for pod in pods if pod.spec.node_name}
 
 
 def _count_pods(summary: WorkloadSummary) -> tuple[int, int, int]:
+    """Return the workload's numbers of ready replicas, desired replicas and pods."""
     return summary.ready, summary.desired, len(summary.pods)
 
 
 def _add_exits(line: WorkloadLine, left: Sequence[Pod], lives: Lives, since: int, seq: int) -> WorkloadLine:
-    """Add how the pods have left. Of a very long run, the lives lack the early events."""
+    """Return the line with how the pods in `left` went between events `since` and `seq`, and their shared `ending`.
+
+    A bare pod that was lost involuntarily makes the line `WORSE`. Of a very long run, the lives lack the early events.
+    """
     exits = [found for pod in left if (found := _find_exit(lives, pod, since, seq))]
     endings = {found.ending for found in exits}
     ending = endings.pop() if len(endings) == 1 and len(exits) == line.left else ""
@@ -205,23 +223,31 @@ def _add_exits(line: WorkloadLine, left: Sequence[Pod], lives: Lives, since: int
 
 
 def is_harm(stretch: Stretch) -> bool:
-    """Return whether a pod has left although nobody asked for that."""
+    """Return whether a pod has left involuntarily: it was evicted or preempted, went with its node, or failed."""
     return stretch.is_displaced or stretch.ending == "failed"
 
 
 def _find_exit(lives: Lives, pod: Pod, since: int, seq: int) -> Stretch | None:
-    """Return the first stretch on the way out of the pod that had this name at event `since`."""
+    """Return how the pod that had this name at event `since` left: its first stretch with an `ending`, up to `seq`.
+
+    Return None if it has not left, or the lives begin after `since`.
+    """
     namesakes = lives.list_lives(pod.key, since) if since >= lives.first_seq else ()
     stretches = namesakes[-1].list_stretches(seq) if namesakes else ()
     return next((stretch for stretch in stretches if stretch.ending), None)
 
 
 def _list_foreseen_harm(forecast: EditEffects) -> dict[ObjectKey, str]:
+    """Map each workload that the saved forecast finds harmed to the cause."""
     groups = (group for group in forecast.groups if group.is_harmed)
     return {member.key: member.cause or group.cause for group in groups for member in group.members}
 
 
 def _add_hidden_findings(lines: dict[ObjectKey, WorkloadLine], outcome: EditOutcome) -> None:
+    """Set `foreseen_remark` in `lines` for the workloads that the outcome doubts or that block the edit.
+
+    Those that block it also become `WORSE`.
+    """
     for findings, place in ((outcome.doubts, None), (outcome.blocked, Place.WORSE)):
         for owner, cause in findings:
             if line := lines.get(owner):
@@ -231,9 +257,10 @@ def _add_hidden_findings(lines: dict[ObjectKey, WorkloadLine], outcome: EditOutc
 def _judge_result(
     lines: dict[ObjectKey, WorkloadLine], cluster: Cluster, log: EditLog, end: RunEnd, forecast: EditEffects | None
 ) -> None:
-    """Give the lines their places at the end of a run. Pass the `forecast` only if the run has ended as it said.
+    """Update `lines` in place for the end of a run: set each one's `place`, `row`, `is_lacking` and `is_incidental`.
 
-    If the cluster had work left before the change, only a forecast tells which differences the change has made.
+    A pod that has come and gone gets a new line. Pass the `forecast` only if the run has ended as it said. If the
+    cluster had work left before the change, only a forecast tells which differences the change has made.
     """
     result = load_command_result(cluster, log.change_rows, log.state_seq)
     rows = {row.owner: row for row in result.table.rows} if result else {}
@@ -265,7 +292,10 @@ def _judge_result(
 
 
 def _is_worse(line: WorkloadLine, *, has_edit: bool) -> bool:
-    """Return whether it has lost a pod or, after an edit, has more that wait. Without one, they waited at the start."""
+    """Return whether a workload that lacks pods is worse off than before: it has lost one that it still wants.
+
+    With `has_edit`, more waiting pods count too. Without an edit, they waited at the start.
+    """
     if line.after is None or not line.is_lacking:
         return False
     change = WorkloadChange(line.before or WorkloadSummary(line.owner), line.after)
@@ -273,9 +303,9 @@ def _is_worse(line: WorkloadLine, *, has_edit: bool) -> bool:
 
 
 def _select_subjects(lines: Sequence[WorkloadLine], log: EditLog) -> list[WorkloadLine]:
-    """Return the lines that are worse off, or else those that the change has altered, a Try's targets if it has any.
+    """Return the lines that the headline is about: those that are worse off, or else those that the change has altered.
 
-    Without a change, every problem counts as the run's.
+    Of the latter, a Try's targets are preferred. Without a change, every line with a problem counts as worse off.
     """
     worst = (Place.WORSE,) if log.change_rows else (Place.WORSE, Place.TROUBLED)
     if worse := [line for line in lines if line.place in worst]:
@@ -292,12 +322,13 @@ def _has_only_completed(line: WorkloadLine) -> bool:
 
 
 def _select_targets(lines: list[WorkloadLine], targets: Container[ObjectKey]) -> list[WorkloadLine]:
+    """Return the lines of the `targets`, or all the lines if none is a target's or any fares worse than being moved."""
     has_harm = any(line.row and line.row.rank < Rank.MOVED for line in lines)
     return lines if has_harm else [line for line in lines if line.owner in targets] or lines
 
 
 def list_forecast_lines(pair: RunPair) -> list[WorkloadLine]:
-    """Return the lines of the ends of a forecast's two runs."""
+    """Return a line for each workload or bare pod, comparing the ends of the runs without and with the change."""
     rows = {row.owner: row for row in get_table(pair).rows}
     old, new = (summarize_workloads(fork(run.after)) for run in (pair.without, pair.edited))  # requests share the runs
     return [_compare_ends(owner, old.get(owner), new.get(owner), rows.get(owner)) for owner in {**new, **rows}]
@@ -306,7 +337,10 @@ def list_forecast_lines(pair: RunPair) -> list[WorkloadLine]:
 def _compare_ends(
     owner: ObjectKey, before: WorkloadSummary | None, after: WorkloadSummary | None, row: Row | None
 ) -> WorkloadLine:
-    """Return a forecast's line. It compares only counts, because the two runs name their pods differently."""
+    """Return an owner's line from its summaries at the ends of a forecast's two runs, and its `row` in their table.
+
+    It compares only counts, because the two runs name their pods differently.
+    """
     is_lacking = _is_lacking(after)
     if row is None:
         return WorkloadLine(
@@ -323,4 +357,5 @@ def _compare_ends(
 
 
 def _sum_moves(moves: Iterable[tuple[str, int]]) -> int:
+    """Return the net number of pods in these (node, pods gained or lost) pairs."""
     return sum(pods for _, pods in moves)
