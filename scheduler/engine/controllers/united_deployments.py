@@ -104,6 +104,10 @@ def _observe(
     owners: Owners,
     at_us: int | None = None,
 ) -> ObservedState:
+    """Return the input of a reconcile: the subsets in `claims`, the stored revisions, and the time `at_us` or now.
+
+    Raises SubsetsUnreadable.
+    """
     stored = stored_revisions(state, key, owners)
     return observe_subsets(
         ud, claims, lambda one: _read_subset(state, one, owners), stored, state.now_us if at_us is None else at_us
@@ -111,8 +115,9 @@ def _observe(
 
 
 def _read_subset(state: SimulationState, one: Candidate, owners: Owners) -> ExistingSubset:
-    """Convert a workload and its pods to a subset, cached until they change. A
-    Deployment's pods are its ReplicaSets'.
+    """Return a workload and its pods as a subset, cached until they change.
+
+    A Deployment's pods are its ReplicaSets'.
     """
     kind, child, value = one.kind, (one.kind.label, one.namespace, one.name), one.value
     seen = owners.subset(child)
@@ -128,6 +133,7 @@ def _read_subset(state: SimulationState, one: Candidate, owners: Owners) -> Exis
 
 
 def _sum_counts(counts: Iterable[Mapping[str, tuple[int, int]]]) -> Mapping[str, tuple[int, int]]:
+    """Add up several counts of (pods, ready pods) by revision."""
     sums: dict[str, tuple[int, int]] = {}
     for one in counts:
         for revision, (pods, ready) in one.items():
@@ -159,6 +165,10 @@ def parse_injected_errors(annotations: dict[str, str]) -> InjectedErrors:
 
 
 def _apply_result(state: SimulationState, key: ObjectKey, ud: united.UnitedDeployment, done: ReconcileResult) -> None:
+    """Write a reconcile's result to the cluster: revisions, pod labels, workloads, pod deletions, Events and status.
+
+    Actions that are marked as failed are skipped, and so is the status if the reconcile ended with an error.
+    """
     _write_revisions(state, key, ud, done)
     for name, is_reserved in done.labels.items():
         pod = state.pods.get(f"{key[1]}/{name}")
@@ -168,13 +178,13 @@ def _apply_result(state: SimulationState, key: ObjectKey, ud: united.UnitedDeplo
     assert kind is not None
     for new in done.creates:
         if not new.failed:
-            _create(state, kind, key[1], new.manifest)
-    _delete(state, key, [one for one in done.deletes if one.kind is kind])
+            _create_workload(state, kind, key[1], new.manifest)
+    _delete_workloads(state, key, [one for one in done.deletes if one.kind is kind])
     write_owner_references(state, ud, done.adopted, done.released)
-    _delete(state, key, [one for one in done.deletes if one.kind is not kind])
+    _delete_workloads(state, key, [one for one in done.deletes if one.kind is not kind])
     for change in done.updates:
         if not change.failed:
-            _update(state, kind, change.manifest)
+            _update_workload(state, kind, change.manifest)
     for pod_name in done.deleted_pods:
         delete_gracefully(state, ("Pod", key[1], pod_name), cause="stuck", by=f"{key[0]}/{key[2]}")
     for event in done.events:
@@ -187,7 +197,8 @@ def _apply_result(state: SimulationState, key: ObjectKey, ud: united.UnitedDeplo
         write_status(state, key, to_manifest(done.status))
 
 
-def _create(state: SimulationState, kind: WorkloadKind, namespace: str, manifest: Manifest) -> None:
+def _create_workload(state: SimulationState, kind: WorkloadKind, namespace: str, manifest: Manifest) -> None:
+    """Create a subset's workload with a generated name and UID. Raises if it is invalid or a policy denies it."""
     metadata = dict(manifest["metadata"])
     name = metadata["name"] = generate_name(state, metadata["generateName"], kind.label, namespace)
     metadata["namespace"] = namespace
@@ -198,14 +209,15 @@ def _create(state: SimulationState, kind: WorkloadKind, namespace: str, manifest
     validate_and_add(state, kind.label, manifest)
 
 
-def _delete(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -> None:
+def _delete_workloads(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -> None:
+    """Delete workloads of the UnitedDeployment `key` gracefully, skipping the deletions that are marked as failed."""
     for old in deletes:
         if not old.failed:
             check_deletion(state, (old.kind.label, key[1], old.workload))
             delete_gracefully(state, (old.kind.label, key[1], old.workload), cause=old.reason, by=f"{key[0]}/{key[2]}")
 
 
-def _update(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> None:
+def _update_workload(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> None:
     """Validate and write a workload update. As in the API server, an update that changes nothing is skipped."""
     metadata = manifest["metadata"]
     key = kind.label, metadata.get("namespace") or "default", metadata["name"]
@@ -225,6 +237,7 @@ def _update(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> N
 def _write_revisions(
     state: SimulationState, key: ObjectKey, ud: united.UnitedDeployment, done: ReconcileResult
 ) -> None:
+    """Create, patch and delete the UnitedDeployment's ControllerRevisions to match the result's, if it has any."""
     if done.revisions is None:
         return
     known = {one.name: one for one in stored_revisions(state, key, owners_of(state, key[1]))}

@@ -122,7 +122,10 @@ class Cycle(CycleContext):
         return self.decision
 
     def _decide(self, score: Callable[[Cycle], Scores]) -> Decision:
-        """Score the feasible nodes and take the best, or run PostFilter if there is none."""
+        """Return the decision: to bind the pod to the node that `score` selects, or else the result of PostFilter.
+
+        An error, in an earlier phase or in these, gives an error decision. Without any nodes, the pod is unschedulable.
+        """
         if not len(self.snapshot):
             return _build_no_nodes_decision(self)
         if self.error:
@@ -201,6 +204,7 @@ class Cycle(CycleContext):
 
     @property
     def has_scorers(self) -> bool:
+        """Whether the profile enables a Score plugin, or the cycle has `extra_scores`."""
         return bool(self.profile.enabled("score") or self.extra_scores)
 
     # --- PostFilter ---------------------------------------------------------------------------------------------------
@@ -222,9 +226,7 @@ class Cycle(CycleContext):
             self.score_feasible()
 
     def score_feasible(self) -> None:
-        """Run PreScore and set up `scoring`, even for a single feasible node, whose scores
-        are computed only for display.
-        """
+        """Run PreScore and set up `scoring`, even for a single feasible node, whose scores are only for display."""
         try:
             self.scoring = prepare_scoring(self)
         except PluginError as problem:
@@ -247,9 +249,7 @@ class Cycle(CycleContext):
         return self.scoring.whole_lists if self.scoring is not None else []
 
     def map(self, first: int, last: int) -> dict[str, Int64Array]:
-        """Return the raw scores of the feasible nodes `[first:last]` by plugin
-        name, except for `whole_list` plugins.
-        """
+        """Return the raw scores of the feasible nodes `[first:last]` by plugin name, except for `whole_lists`."""
         return self.scoring.map(first, last, self._cells) if self.scoring is not None else {}
 
     def map_whole(self, algorithm: str) -> dict[str, Int64Array]:
@@ -263,6 +263,7 @@ class Cycle(CycleContext):
 
     @property
     def _cells(self) -> CellErrors | None:
+        """Where Map records the errors of single plugins and nodes, or None if errors are not collected."""
         return None if self.score_errors is None else self.score_errors.cells
 
     def reduce(self, algorithm: str, raw: Int64Array) -> Int64Array:
@@ -316,8 +317,10 @@ class Cycle(CycleContext):
 
 
 def run_pre_filters(cycle: Cycle) -> None:
-    """Run the PreFilter plugins in order, until one fails, rejects the pod as unresolvable,
-    or leaves no candidate node.
+    """Run the PreFilter plugins until one fails, rejects the pod as unresolvable, or leaves no candidate node.
+
+    Before any of them, the pod is rejected if its gang fails its check, or if it has resource claims that this
+    version's simulation does not model. All results are recorded on the cycle.
     """
     if has_group(cycle.pod.pod) and cycle.checks_gang and not cycle.pod.node_name:
         status = check_gang(cycle, lambda pod: Cycle(cycle.snapshot, cycle.profile, pod, percentage=100).run_filters())
@@ -339,6 +342,7 @@ def run_pre_filters(cycle: Cycle) -> None:
 
 
 def _list_later_pre_filters(cycle: Cycle, name: str) -> list[str]:
+    """Return the names of the PreFilter plugins that come after the plugin `name`."""
     names = [one.name for one in cycle.at("preFilter")]
     return names[names.index(name) + 1 :]
 
@@ -371,15 +375,17 @@ def _record_pre_filter_status(cycle: Cycle, name: str, status: Status) -> bool:
 
 
 def _format_empty_intersection(narrowed_by: list[str]) -> str:
+    """Return the message for a pod for which the PreFilter plugins `narrowed_by` have left no candidate node."""
     if len(narrowed_by) == 1:
         return f"node(s) didn't satisfy plugin {narrowed_by[0]}"
     return f"node(s) didn't satisfy plugin(s) [{' '.join(sorted(narrowed_by))}] simultaneously"
 
 
 def find_feasible(cycle: Cycle) -> None:
-    """Run the filters on the candidate nodes, and record the feasible ones on the cycle.
+    """Run the filters on the candidate nodes, and record the feasible ones and the next start index on the cycle.
 
-    A filter's error fails the attempt.
+    The pod's nominated node is tried first, and the search stops at `nodes_to_find`. A filter's error fails the
+    attempt.
     Upstream: `findNodesThatFitPod`, after its PreFilter.
     """
     cycle.instead_of_filter = find_filter_overrides(cycle)
@@ -398,6 +404,7 @@ def find_feasible(cycle: Cycle) -> None:
 
 
 def _list_candidate_rows(cycle: Cycle) -> Int64Array:
+    """Return the snapshot's rows of the nodes that PreFilter has left as candidates, in ascending order."""
     snapshot = cycle.snapshot
     if cycle.node_names is None:
         return snapshot.columns.all_rows
@@ -405,11 +412,16 @@ def _list_candidate_rows(cycle: Cycle) -> Int64Array:
 
 
 def _has_error(filtered: Filtered) -> bool:
+    """Return whether any filter gave an Error status, and not just a rejection."""
     return Code.ERROR in [status.code for verdict in filtered.verdicts.values() for status in verdict.statuses]
 
 
 def _filter_from_cache(cycle: Cycle) -> Filtered | None:
-    """Filter all nodes if the cache covers every filter, because that is quicker than filtering one without it."""
+    """Return the filters' results for all nodes if the cache covers every filter, or else None.
+
+    That is quicker than filtering one node without the cache. It is also None if PreFilter has restricted the nodes, or
+    if a plugin raises an error.
+    """
     columns = cycle.snapshot.columns
     if columns.memo is None or cycle.node_names is not None or filter_group(cycle).others:
         return None
@@ -422,7 +434,8 @@ def _filter_from_cache(cycle: Cycle) -> Filtered | None:
 def _fits_nominated_node(cycle: Cycle, everywhere: Filtered | None) -> bool:
     """Return whether the pod fits its nominated node, which then becomes the only feasible node.
 
-    A rejection by that node is recorded on the cycle, but an error is ignored.
+    A rejection by that node is recorded on the cycle, but an error is ignored. `everywhere` has the results for all
+    nodes, if they are known. In 1.16 and 1.17, which do not try that node first, the answer is False.
     """
     row = cycle.snapshot.row_of.get(cycle.pod.pod.nominated_node_name, -1)
     if row < 0 or cycle.profile.behavior.is_classic:
@@ -442,9 +455,7 @@ def _fits_nominated_node(cycle: Cycle, everywhere: Filtered | None) -> bool:
 
 
 def _compute_next_start_index(cycle: Cycle) -> int:
-    """Return the node index at which the next attempt starts searching: just after the
-    nodes that this one processed.
-    """
+    """Return the node index at which the next attempt starts searching: just after those that this one processed."""
     assert cycle.filtered is not None
     processed = len(cycle.found.visited)
     if cycle.own_nomination is not None and processed < len(cycle.snapshot):
@@ -453,8 +464,9 @@ def _compute_next_start_index(cycle: Cycle) -> int:
 
 
 def run_post_filters(cycle: Cycle) -> PostFilterResult:
-    """Run the PostFilter plugins in order until one succeeds, fails or reports the pod as
-    unresolvable, and return the result.
+    """Run the PostFilter plugins until one succeeds, fails or reports the pod as unresolvable, and return the result.
+
+    If none does, the result is Unschedulable, with the reasons of all of them.
     """
     reasons: list[str] = []
     result, details, claim = PostFilterResult(), None, ""
@@ -488,6 +500,7 @@ def prepare_scoring(cycle: Cycle) -> Scoring | None:
 
 
 def _run_pre_scores(cycle: Cycle) -> bool:
+    """Run the PreScore plugins, and record those that skip their Score. Return False if one fails the cycle."""
     for plugin in cycle.asked.pre_scores:
         status = plugin.pre_score(cycle)
         if status.code is Code.SKIP:

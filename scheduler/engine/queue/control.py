@@ -46,6 +46,8 @@ _structs_replace = msgspec.structs.replace
 
 
 class QueueControl:
+    """Moves pods between the queues. It only reads `queue`, which changes when an event passed to `emit` is applied."""
+
     def __init__(
         self,
         queue: SchedulingQueue,
@@ -91,7 +93,10 @@ class QueueControl:
         return ""
 
     def activate(self, pods: Iterable[Pod]) -> None:
-        """Move pods to activeQ immediately, skipping any backoff. PreEnqueue plugins can still gate them."""
+        """Move pods to activeQ immediately, skipping any backoff. PreEnqueue plugins can still gate them.
+
+        For a pod that is not moved, such as one in flight, the request is recorded as a cluster event.
+        """
         missed: list[Pod] = []
         for pod in pods:
             queued = self.queue.get_queued(pod.key)
@@ -100,7 +105,7 @@ class QueueControl:
                 missed.append(pod)
         for pod in missed:
             in_flight = uid_of(pod) in self.queue.in_flight
-            self._record(FORCE_ACTIVATE, None, pod, in_flight)
+            self._record_event(FORCE_ACTIVATE, None, pod, in_flight)
 
     def move_all(
         self,
@@ -148,13 +153,13 @@ class QueueControl:
     def update_unschedulable(self, queued: QueuedPod, events: Iterable[ClusterEvent], old: Pod, new: Pod) -> None:
         """Requeue an unschedulable pod if the queueing hints find that its own update may have made it schedulable."""
         for event in events:
-            strategy, hint = self._hint(queued, event, old, new)
+            strategy, hint = self._ask_hints(queued, event, old, new)
             target = self._requeue(queued.pod, queued.entry, queued.place, strategy, event.label, hint)
             if target not in (UNSCHEDULABLE, GATED):
                 return
 
     def update_backing_off(self, queued: QueuedPod, old: Pod, new: Pod) -> None:
-        """Handle an update to a pod in backoffQ. Today's scheduler leaves it there."""
+        """Do nothing, because today's scheduler leaves an updated pod in backoffQ. That of 1.16 and 1.17 moves it."""
 
     def record_in_flight_update(self, events: Iterable[ClusterEvent], old: Pod, new: Pod) -> None:
         """Record an update to an in-flight pod, so that queueing hints can consider it if the attempt fails."""
@@ -170,13 +175,11 @@ class QueueControl:
         old: KubernetesObject | None,
         new: KubernetesObject | None,
     ) -> None:
-        """Requeue the candidates that the queueing hints accept for this event, in activeQ order, and record
-        the event.
-        """
-        woken = sorted(self._find_requeuable(candidates, event, old, new), key=_by_order) if candidates else ()
+        """Requeue the candidates that the queueing hints accept for an event, in activeQ order, and record it."""
+        woken = sorted(self._find_requeuable(candidates, event, old, new), key=_get_requeue_order) if candidates else ()
         for queued, strategy, hint in woken:
             self._requeue(queued.pod, queued.entry, queued.place, strategy, event.label, hint)
-        self._record(event, old, new, len(self.queue.in_flight) > 0)
+        self._record_event(event, old, new, len(self.queue.in_flight) > 0)
 
     def _find_requeuable(
         self,
@@ -185,9 +188,7 @@ class QueueControl:
         old: KubernetesObject | None,
         new: KubernetesObject | None,
     ) -> Iterator[tuple[QueuedPod, Strategy, str]]:
-        """Yield (pod, requeue strategy, deciding plugin) for each candidate that the
-        event may have made schedulable.
-        """
+        """Yield (pod, requeue strategy, deciding plugin) for each candidate that the event may make schedulable."""
         answers: dict[bytes, tuple[Strategy, str]] = {}
         itself = {uid_of(one) for one in (old, new) if isinstance(one, Pod)}
         for queued in candidates:
@@ -195,10 +196,10 @@ class QueueControl:
             if gate and not self.hints.wakes_gated(gate, event):
                 continue
             if uid_of(queued.pod) in itself:
-                answer = self._hint(queued, event, old, new)
+                answer = self._ask_hints(queued, event, old, new)
             else:
                 known = answers.get(queued.hint_key)
-                answer = answers[queued.hint_key] = known or self._hint(queued, event, old, new)
+                answer = answers[queued.hint_key] = known or self._ask_hints(queued, event, old, new)
             if answer[0] is not Strategy.SKIP:
                 yield queued, *answer
 
@@ -211,6 +212,10 @@ class QueueControl:
         return self._to_active(pod, entry, source, cause, hint)
 
     def _to_active(self, pod: Pod, entry: Entry, source: str, cause: str, hint: str = "") -> str:
+        """Move a pod from the queue `source` to activeQ, unless a PreEnqueue plugin gates it. Return its new queue.
+
+        `cause` is the label of the cluster event, and `hint` the plugin whose queueing hint decided.
+        """
         if not (self.queue.settings.pop_from_backoff and cause == BACKOFF_COMPLETE):
             entry = self._pre_enqueue(pod, entry)
         if entry.gating_plugin:
@@ -221,6 +226,10 @@ class QueueControl:
         return ACTIVE
 
     def _to_backoff(self, pod: Pod, entry: Entry, source: str, cause: str, hint: str) -> str:
+        """Move a pod to backoffQ, or after an error to the heap for errors if there is one. Return its new queue.
+
+        If pods can be popped from backoffQ, the PreEnqueue plugins run first, and may gate it.
+        """
         if self.queue.settings.pop_from_backoff:
             entry = self._pre_enqueue(pod, entry)
             if entry.gating_plugin:
@@ -242,6 +251,7 @@ class QueueControl:
         return target
 
     def _activate(self, queued: QueuedPod) -> bool:
+        """Move a queued pod to activeQ. Return False if a PreEnqueue plugin gates it instead."""
         cause = FORCE_ACTIVATE.label
         return self._to_active(queued.pod, queued.entry, queued.place, cause) == ACTIVE
 
@@ -263,9 +273,7 @@ class QueueControl:
         return _structs_replace(entry, gating_plugin="") if entry.gating_plugin else entry
 
     def _build_failed_entry(self, entry: Entry, refused: tuple[str, ...], pending: tuple[str, ...]) -> Entry:
-        """Return a queue entry updated for a failed attempt, with new counters,
-        timestamp, plugins and backoff expiry.
-        """
+        """Return the queue entry after a failed attempt, with new counters, timestamp, plugins and backoff expiry."""
         rejected = bool(refused or pending)
         failed = _structs_replace(
             entry,
@@ -280,8 +288,9 @@ class QueueControl:
         )
 
     def _choose_strategy(self, pod: Pod, entry: Entry, since: list[Change] | None) -> tuple[Strategy, str]:
-        """Return the requeue strategy for a failed pod, and the deciding plugin, based on the events
-        while it was in flight.
+        """Return the requeue strategy for a failed pod, and the deciding plugin, from the events `since` its Pop.
+
+        After an internal error, or if `since` is None, the pod is always retried after its backoff.
         """
         if not (entry.unschedulable_plugins or entry.pending_plugins) or since is None:
             return Strategy.AFTER_BACKOFF, ""
@@ -294,25 +303,30 @@ class QueueControl:
                 break
         return best, by
 
-    def _hint(
+    def _ask_hints(
         self, queued: QueuedPod, event: ClusterEvent, old: KubernetesObject | None, new: KubernetesObject | None
     ) -> tuple[Strategy, str]:
+        """Return the queueing hints' requeue strategy for a pod and an event, and the deciding plugin."""
         return self.hints.is_worth_requeuing(queued.pod, queued.entry, event, old, new)
 
     def _is_backing_off(self, entry: Entry) -> bool:
         return self.queue.is_backing_off(entry, self.clock.now_us)
 
-    def _record(
+    def _record_event(
         self, event: ClusterEvent, old: KubernetesObject | None, new: KubernetesObject | None, in_flight: bool
     ) -> None:
-        """Log that the queue handled a cluster event, unless that would not change the queue's state."""
+        """Log that the queue handled a cluster event, unless that would not change the queue's state.
+
+        With `in_flight`, the objects are logged too, for the queueing hints of a pod whose attempt then fails.
+        """
         if in_flight:
             self.emit(ClusterEventRecorded.of(event, (old, new)))
         elif self.queue.move_request_cycle != self.queue.scheduling_cycle:
             self.emit(ClusterEventRecorded.of(event, None))
 
 
-def _by_order(woken: tuple[QueuedPod, Strategy, str]) -> tuple[tuple[int, int, str], str]:
+def _get_requeue_order(woken: tuple[QueuedPod, Strategy, str]) -> tuple[tuple[int, int, str], str]:
+    """Return the sort key of a pod that is to be requeued: its order in activeQ, and then its `namespace/name`."""
     return woken[0].order, woken[0].key
 
 

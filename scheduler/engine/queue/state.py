@@ -66,6 +66,7 @@ class SchedulingQueue:
             self.backing_off.heapify(waiting)
 
     def _reorder_ties(self, *, by_name: bool) -> None:
+        """Re-sort the heaps so that pods that otherwise tie are ordered by their keys, or no longer are."""
         for queued in self:
             queued.tie = queued.key if by_name else ""
             queued.replace(queued.pod, queued.entry)
@@ -79,6 +80,7 @@ class SchedulingQueue:
         return len(self._waiting)
 
     def __iter__(self) -> Iterator[QueuedPod]:
+        """Iterate over the queued pods, excluding those in flight. The order is not that of popping."""
         return iter(self._waiting.values())
 
     def get(self, key: str) -> QueuedPod | None:
@@ -86,14 +88,16 @@ class SchedulingQueue:
         return self._waiting.get(key) or self.get_in_flight(key)
 
     def get_queued(self, key: str) -> QueuedPod | None:
+        """Return the pod with this `namespace/name` if it is in a queue, or None if it is in flight or unknown."""
         return self._waiting.get(key)
 
     def get_in_flight(self, key: str) -> QueuedPod | None:
         return next((queued for queued in self.in_flight.pods.values() if queued.key == key), None)
 
     def head(self) -> QueuedPod | None:
-        """Return the pod that would be popped next: the head of activeQ, else of backoffQ if
-        popping from it is enabled.
+        """Return the pod that would be popped next, or None.
+
+        That is the head of activeQ or, if that is empty and popping from backoffQ is enabled, the head of backoffQ.
         """
         head = self.active.peek()
         if head is None and self.settings.pop_from_backoff:
@@ -101,15 +105,14 @@ class SchedulingQueue:
         return head
 
     def list_queue(self, place: str, first: int | None = None) -> list[QueuedPod]:
-        """Return all pods, or the `first` few, of the queue named `place`: in pop order for a
-        heap, else in arrival order.
-        """
+        """Return all pods, or the `first` few, of the queue named `place`: a heap's in pop order, others by arrival."""
         if place in (ACTIVE, BACKOFF, ERROR_BACKOFF):
-            return self._heap(place).in_order(first)
+            return self._get_heap(place).in_order(first)
         pods = self.in_flight.pods.values() if place == IN_FLIGHT else self.unschedulable.get_pods(place)
         return list(islice(pods, first))
 
     def counts(self) -> dict[str, int]:
+        """Return the number of pods in each queue, and of those in flight, by the name of the place."""
         return {
             ACTIVE: len(self.active),
             BACKOFF: len(self.backing_off),
@@ -136,9 +139,10 @@ class SchedulingQueue:
         if place in (UNSCHEDULABLE, GATED):
             self.unschedulable.add(queued)
         else:
-            self._heap(place).add_or_update(queued)
+            self._get_heap(place).add_or_update(queued)
 
     def remove(self, key: str) -> QueuedPod | None:
+        """Remove a pod from its queue and return it, or return None if it is not queued."""
         queued = self._waiting.pop(key, None)
         if queued is not None:
             self._take_out(queued)
@@ -159,27 +163,26 @@ class SchedulingQueue:
         return queued
 
     def done(self, uid: str) -> None:
+        """End the attempt of the pod with this UID, so that it is no longer in flight."""
         self.in_flight.done(uid)
 
     def record(self, change: Change | None, *, is_move: bool = True) -> None:
-        """Record a handled cluster event: update `move_request_cycle` if `is_move`, and
-        save `change` for in-flight pods.
-        """
+        """Record a cluster event: update `move_request_cycle` if `is_move`, and save `change` for in-flight pods."""
         if is_move:
             self.move_request_cycle = self.scheduling_cycle
         if change is not None:
             self.in_flight.record(change)
 
     def replace_pod(self, old: Pod, new: Pod) -> QueuedPod | None:
-        """Replace a queued pod with its new version, and re-sort it within its queue.
+        """Replace a queued pod with its new version, re-sort it within its queue, and return it.
 
-        An in-flight pod is left unchanged.
+        Return None, and change nothing, if the pod is in flight or unknown.
         """
         queued = self._waiting.get(old.key)
         if queued is not None:
             queued.replace(new, queued.entry)
             if queued.place not in (UNSCHEDULABLE, GATED):
-                self._heap(queued.place).fix(queued.key)
+                self._get_heap(queued.place).fix(queued.key)
         return queued
 
     # --- inner --------------------------------------------------------------------------------------------------------
@@ -189,7 +192,7 @@ class SchedulingQueue:
         other = SchedulingQueue(self.settings, self.backoff)
         other._waiting = {key: queued.copy() for key, queued in self._waiting.items()}
         for place, heap in other.heaps().items():
-            heap.load([other._waiting[queued.key] for queued in self._heap(place)])
+            heap.load([other._waiting[queued.key] for queued in self._get_heap(place)])
         for place in (UNSCHEDULABLE, GATED):
             for queued in self.unschedulable.get_pods(place):
                 other.unschedulable.add(other._waiting[queued.key])
@@ -207,15 +210,17 @@ class SchedulingQueue:
         return queued
 
     def heaps(self) -> dict[str, Heap[QueuedPod]]:
+        """Return activeQ and the two backoff heaps by name."""
         return {ACTIVE: self.active, BACKOFF: self.backing_off, ERROR_BACKOFF: self.error_backing_off}
 
-    def _heap(self, place: str) -> Heap[QueuedPod]:
+    def _get_heap(self, place: str) -> Heap[QueuedPod]:
         if place == ACTIVE:
             return self.active
         return self.backing_off if place == BACKOFF else self.error_backing_off
 
     def _take_out(self, queued: QueuedPod) -> None:
+        """Remove a pod from its heap or from unschedulablePods, but not from the index by key."""
         if queued.place in (UNSCHEDULABLE, GATED):
             self.unschedulable.remove(queued)
         else:
-            self._heap(queued.place).remove(queued.key)
+            self._get_heap(queued.place).remove(queued.key)

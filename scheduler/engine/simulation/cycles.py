@@ -38,7 +38,7 @@ def pop(state: SimulationState, command: PopPod | Schedule) -> None:
         if error := get_enabled_plugins(state.get_profile(head.pod)).fault:
             raise Refused(error)
         state.emit(CycleStarted(state.last_cycle + 1, head.key, head.entry.attempts + 1, head.place))
-        if reason := _reason_to_skip(state):
+        if reason := _find_reason_to_skip(state):
             _emit_finished(state, Decision("error", message=reason, next_start_index=state.start_index))
         play_due_edits(state)
 
@@ -76,6 +76,11 @@ def schedule(state: SimulationState, command: Schedule) -> None:
 
 
 def fail_pods(state: SimulationState, command: FailPods) -> None:
+    """Record a failed attempt, out of turn, for each of the command's pods that is in activeQ and fits no node.
+
+    A pod is left alone if it is nominated or terminating, or if PostFilter would preempt pods or free a claim for it.
+    Nothing happens while a cycle is open.
+    """
     for key in command.keys:
         queued = state.queue.get_queued(key)
         if queued is None or queued.place != ACTIVE or state.open_cycle is not None:
@@ -93,6 +98,10 @@ def fail_pods(state: SimulationState, command: FailPods) -> None:
 
 
 def _finish(state: SimulationState, decision: Decision) -> None:
+    """End the open cycle with a decision: bind the pod, or else requeue it and preempt any victims.
+
+    The clock first advances to the end of the cycle. A decision that can no longer be applied becomes an error.
+    """
     opened = state.get_open_cycle()
     pass_time(state, max(state.now_us, opened.popped_us + state.settings.cycle_us))
     decision = _recheck_decision(state, opened.pod, decision)
@@ -125,11 +134,18 @@ def follow_binding(state: SimulationState, key: str) -> None:
 
 
 def _requeues_before_preempting(state: SimulationState) -> bool:
-    """Return whether a preemptor is back in the queue when its victims are deleted, as it also is in 1.16 and 1.17."""
+    """Return whether a preemptor goes back to the queue before its victims are deleted.
+
+    That is so with asynchronous preemption, and in 1.16 and 1.17 if pods take their grace periods.
+    """
     return state.settings.async_preemption or (state.has_grace_periods and state.settings.behavior.is_classic)
 
 
 def _handle_bound(state: SimulationState, before: Pod) -> None:
+    """Remove a bound pod from the queue, and retry the pods that its binding may help.
+
+    `before` is the pod as it was popped, with any nomination.
+    """
     state.control.remove(before.key)
     state.control.move_all(ASSIGNED_POD_ADD, None, state.pods[before.key])
     if state.settings.fulfilled_nominations_wake:
@@ -139,6 +155,7 @@ def _handle_bound(state: SimulationState, before: Pod) -> None:
 def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decision, since: list[Change] | None) -> None:
     """Handle a failed attempt: requeue the pod, then apply the nomination and any asynchronous preemption.
 
+    A pod that is no longer pending just leaves the queue. `since` has the cluster events during the attempt.
     Upstream: `handleSchedulingFailure`.
     """
     pod = _get_pending_pod(state, queued.pod)
@@ -151,7 +168,7 @@ def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decisio
         state.preempting.add(uid_of(pod))
         _clear_lower_nominations(state, pod, decision)
         _nominate(state, pod.key, decision.nominated_node)
-        _evict(state, pod, victims)
+        _evict_victims(state, pod, victims)
     else:
         if state.has_grace_periods:  # it may have chosen victims that are Terminating already
             _clear_lower_nominations(state, pod, decision)
@@ -159,7 +176,10 @@ def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decisio
 
 
 def _preempt_synchronously(state: SimulationState, pod: Pod, decision: Decision) -> None:
-    """Evict the preemption victims while the pod is still in flight, as kube-scheduler did before v1.33."""
+    """Evict the decision's victims, and clear the nominations of lower-priority pods on their node.
+
+    The pod is still in flight meanwhile, as in kube-scheduler before v1.33.
+    """
     for key in _list_victims_to_delete(state, decision):
         _evict_one(state, key, pod.key)
     _clear_lower_nominations(state, pod, decision)
@@ -170,7 +190,7 @@ def _list_victims_to_delete(state: SimulationState, decision: Decision) -> list[
     return [key for key in decision.victims if key not in state.pods or not state.pods[key].is_terminating]
 
 
-def _evict(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
+def _evict_victims(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
     """Delete the preemption victims, keeping the preemptor gated until just before the last deletion.
 
     If all victims are already gone, no deletion will requeue the preemptor, so it is activated on versions that do so.
@@ -186,6 +206,7 @@ def _evict(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
 
 
 def _evict_one(state: SimulationState, key: str, preemptor: str) -> None:
+    """Preempt the pod `key` in favour of the pod `preemptor`, unless it is already gone."""
     if key in state.pods:
         preempt_pod(state, state.pods[key], preemptor)
 
@@ -254,6 +275,7 @@ def _get_pending_pod(state: SimulationState, popped: Pod) -> Pod | None:
     return pod
 
 
-def _reason_to_skip(state: SimulationState) -> str:
+def _find_reason_to_skip(state: SimulationState) -> str:
+    """Return the message with which to skip the open cycle if its pod is terminating, or else an empty string."""
     opened = state.get_open_cycle()
     return f"skip schedule deleting pod: {opened.pod.key}" if opened.pod.is_terminating else ""

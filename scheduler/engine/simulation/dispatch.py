@@ -56,7 +56,11 @@ def run_due(state: SimulationState) -> None:
 
 
 def iterate_due(state: SimulationState) -> Iterator[ObjectKey]:
-    """Do `run_due`, and yield each workload whose controller has run. One at rest only gets its `Reconciled` event."""
+    """Mark the due pods ready, run the due reconciles, and yield each workload's key after its controller has run.
+
+    A reconcile that is known to do nothing may be skipped: it gets its `Reconciled` event, but is not yielded. At the
+    end, the disruption budgets of the workloads' namespaces are updated.
+    """
     now_us, due = state.now_us, state.work.reconciles
     while (pod := state.work.readying.first(now_us)) is not None:
         start_pod(state, state.pods[pod])
@@ -84,12 +88,18 @@ def iterate_due(state: SimulationState) -> Iterator[ObjectKey]:
 
 
 def _is_unread_daemon_set(state: SimulationState, key: ObjectKey) -> bool:
-    """Any change of a node wakes every DaemonSet, whose controller would first have to read a pod for each node."""
+    """Return whether the workload is a DaemonSet whose controller has not cached its pods yet.
+
+    Its reconcile is worth skipping: any change of a node wakes every DaemonSet, which would read a pod for each node.
+    """
     return key[0] == "DaemonSet" and state.owners is not None and not state.owners.has_pod_cache(key)
 
 
 def _reconcile_after_parts(state: SimulationState, key: ObjectKey) -> None:
-    """Let the workloads below a UnitedDeployment act on each earlier change before their owner can correct it."""
+    """Reconcile a workload. For a UnitedDeployment or its Deployment, first reconcile the owned workloads that are due.
+
+    Those then act on each earlier change before their owner can correct it.
+    """
     if state.owners is not None and _has_subset_parts(state, key):
         horizon_us = state.now_us + max(state.settings.controller_us, 1)  # when a change made now is due
         for part in list(state.owners.of(key)):
@@ -100,6 +110,7 @@ def _reconcile_after_parts(state: SimulationState, key: ObjectKey) -> None:
 
 
 def _has_subset_parts(state: SimulationState, key: ObjectKey) -> bool:
+    """Return whether the workload is a UnitedDeployment, or a Deployment that has a subset's label."""
     if key[0] != "Deployment":
         return key[0] == "UnitedDeployment"
     deployment = state.cluster.get(*key)
@@ -142,6 +153,7 @@ def find_denial(state: SimulationState, key: ObjectKey) -> Denied | None:
 
 
 def _run_controller(state: SimulationState, key: ObjectKey) -> int:
+    """Run the controller or autoscaler for `key` once. Return the delay in µs until its next run, or 0 for none."""
     if key[0] == OPERATOR:
         replace_deleted_pods(state)
         return 0
@@ -166,6 +178,7 @@ def _schedule_reconcile(state: SimulationState, key: ObjectKey, after_us: int, f
 
 
 def _format_error(error: Exception) -> str:
+    """Return the message for a failed reconcile. An error other than a `PodiumError` is put down to the object."""
     if isinstance(error, PodiumError):
         return str(error)
     return f"The controller cannot make sense of this object: {type(error).__name__}: {error}"

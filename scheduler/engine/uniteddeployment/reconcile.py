@@ -50,46 +50,34 @@ NO_INJECTED_ERRORS = InjectedErrors()
 
 
 class ObservedState(msgspec.Struct, frozen=True):
-    """The cluster state that a UnitedDeployment reconcile observes when it starts.
+    """The cluster state that a UnitedDeployment reconcile observes when it starts."""
 
-    `workloads` holds the owned workloads of all four kinds, and `stored` the ControllerRevisions. `claims` holds the
-    adoptions and releases by kind. `unlisted` gives the error for each kind, other than the template's, whose workloads
-    could not be read.
-    """
-
-    workloads: tuple[ExistingSubset, ...] = ()
-    stored: tuple[Revision, ...] = ()
+    workloads: tuple[ExistingSubset, ...] = ()  # the owned workloads of all four kinds
+    stored: tuple[Revision, ...] = ()  # the ControllerRevisions
     now_us: int = 0
-    claims: Mapping[WorkloadKind, Ownership] = {}
-    unlisted: Mapping[WorkloadKind, str] = {}
+    claims: Mapping[WorkloadKind, Ownership] = {}  # the workloads to keep, adopt and release
+    unlisted: Mapping[WorkloadKind, str] = {}  # the error for each kind, other than the template's, that is unreadable
 
 
 class ReconcileResult(msgspec.Struct, kw_only=True):
-    """The result of one UnitedDeployment reconcile: its actions, events and new status.
-
-    - `error`: set if the reconcile failed. `status` is then the previous status, and is not written.
-    - `existing`, `detected`: the allocator's inputs, by subset.
-    - `adopted`, `released`: the workloads whose owner reference was added or removed.
-    - `labels`: the new value of the reserved label, by pod name.
-    - `requeue_us`: the delay in µs before reconciling again even if nothing changes, or 0 for no requeue.
-    """
+    """The result of one UnitedDeployment reconcile: its actions, events and new status."""
 
     status: Status
-    error: str = ""
+    error: str = ""  # set if the reconcile failed; `status` is then the previous one, and is not written
     revisions: Revisions | None = None
-    existing: Mapping[str, ExistingSubset] = {}
+    existing: Mapping[str, ExistingSubset] = {}  # by subset; with `detected`, the allocator's input
     detected: Mapping[str, Schedulability] = {}
-    adopted: Sequence[Candidate] = ()
-    released: Sequence[Candidate] = ()
+    adopted: Sequence[Candidate] = ()  # the workloads that get an owner reference
+    released: Sequence[Candidate] = ()  # the workloads that lose it
     allocation: Allocation | None = None
-    partitions: Mapping[str, int] = {}
+    partitions: Mapping[str, int] = {}  # how many pods of each subset keep the old revision
     creates: Sequence[Create] = ()
     updates: Sequence[Update] = ()
     deletes: Sequence[Delete] = ()
-    labels: Mapping[str, bool] = {}
+    labels: Mapping[str, bool] = {}  # the new value of the reserved label, by pod name
     deleted_pods: Sequence[str] = ()
     events: Sequence[Event] = ()
-    requeue_us: int = 0
+    requeue_us: int = 0  # the delay before reconciling again even if nothing changes, or 0 for no requeue
 
 
 def reconcile(
@@ -105,6 +93,8 @@ def reconcile(
 
 
 class _Reconciler:
+    """The working state of one reconcile. Its methods fill in `result`, and write nothing to the cluster."""
+
     def __init__(self, ud: UnitedDeployment, found: ObservedState, faults: InjectedErrors) -> None:
         kind = ud.workload_kind
         if kind is None:
@@ -124,7 +114,7 @@ class _Reconciler:
         workloads = [workload for workload in self.found.workloads if workload.kind is self.kind]
         self.existing, duplicates = _group_by_subset(workloads)
         self.result.existing = self.existing
-        self.statuses = self._subset_statuses()
+        self.statuses = self._build_subset_statuses()
 
         # 2. Record the template as a revision, and delete duplicate workloads.
         try:
@@ -132,7 +122,7 @@ class _Reconciler:
         except ControllerCrash:
             raise
         except Invalid as invalid:
-            return self._failed(str(invalid), warning("FailedRevisionProvision", str(invalid)))
+            return self._finish_with_error(str(invalid), warning("FailedRevisionProvision", str(invalid)))
         if failed := self._delete_duplicates(duplicates):
             return failed
 
@@ -142,24 +132,28 @@ class _Reconciler:
             allocation = self.result.allocation = allocate(self.ud, self.existing, self.detected)
         except AllocationError as error:
             text = f"Specified subset replicas is ineffective: {error}"
-            return self._failed(str(error), warning("Failed SpecifySubsetReplicas", text))
+            return self._finish_with_error(str(error), warning("Failed SpecifySubsetReplicas", text))
         self._mark_scaled_up(allocation.replicas)
         self.partitions = self.result.partitions = next_partitions(self.ud, allocation.replicas)
 
         # 4. Create, delete and update the workloads.
         if failure := self._provision_and_update(allocation.replicas):
-            return self._failed(failure, warning("FailedUpdateSubset", failure))
+            return self._finish_with_error(failure, warning("FailedUpdateSubset", failure))
 
         # 5. Compute the status, and when to reconcile again.
-        return self._succeeded()
+        return self._finish_with_success()
 
     def _claim(self, *kinds: WorkloadKind) -> None:
+        """Add to the result the workloads of these kinds that are adopted and released."""
         claims = [self.found.claims[kind] for kind in kinds if kind in self.found.claims]
         self.result.adopted = [*self.result.adopted, *(one for claim in claims for one in claim.adopted)]
         self.result.released = [*self.result.released, *(one for claim in claims for one in claim.released)]
 
-    def _subset_statuses(self) -> dict[str, SubsetStatus]:
-        """Return the existing subset statuses by name, followed by one for each new subset. None is ever removed."""
+    def _build_subset_statuses(self) -> dict[str, SubsetStatus]:
+        """Return the existing subset statuses by name, followed by one for each new subset. None is ever removed.
+
+        In reservation mode, a subset that is added to existing ones starts as unschedulable.
+        """
         statuses = {one.name: one for one in self.ud.status.subset_statuses}
         created = build_schedulable_condition(
             FALSE, "created", "newly-created subsets in reservation strategy", self.found.now_us
@@ -170,6 +164,10 @@ class _Reconciler:
         return statuses
 
     def _sync_revisions(self) -> Revisions:
+        """Compute the revisions for the template, put them in the result, and return them.
+
+        The Updated condition is set to whether the current revision is the updated one.
+        """
         status = self.ud.status
         found = sync_revisions(self.ud, self.found.stored, status.current_revision, status.updated_revision)
         done, name = found.current.name == found.updated.name, found.updated.name
@@ -178,11 +176,11 @@ class _Reconciler:
         held = find_condition(self.conditions, UPDATED)
         state = TRUE if done else FALSE
         if held is None or held.status != state:
-            self._condition(Condition(UPDATED, state, reason, text, self.time))
+            self._set_condition(Condition(UPDATED, state, reason, text, self.time))
         self.result.revisions = found
         return found
 
-    def _condition(self, new: Condition) -> None:
+    def _set_condition(self, new: Condition) -> None:
         self.conditions = with_condition(self.conditions, new)
 
     def _delete_duplicates(self, duplicates: Sequence[ExistingSubset]) -> ReconcileResult | None:
@@ -193,13 +191,17 @@ class _Reconciler:
             if failed:
                 text = f"fail to manage duplicate Subset of UnitedDeployment {self.ud.namespace}/{self.ud.name}"
                 self.events.append(warning("FailedDeleteDuplicatedSubsets", INJECTED_DELETE_ERROR))
-                return self._failed(
+                return self._finish_with_error(
                     f"{text}: {INJECTED_DELETE_ERROR}",
                     warning("Failed FindSubsets", f"{text}: {INJECTED_DELETE_ERROR}"),
                 )
         return None
 
     def _detect_unschedulable_subsets(self) -> None:
+        """With the Adaptive strategy, decide whether each existing subset is schedulable, and update its conditions.
+
+        This also records the pods' new reserved labels, and the delays after which to reconcile again.
+        """
         if not self.ud.adaptive:
             return
         updated = find_condition(self.conditions, UPDATED)
@@ -210,34 +212,36 @@ class _Reconciler:
             if name not in self.statuses:
                 continue  # the real controller only logs this here, and crashes later when it computes the status
             finding = detect_schedulability(
-                self.ud, held, self._status_of(name).conditions, updating, self.found.now_us
+                self.ud, held, self._get_subset_status(name).conditions, updating, self.found.now_us
             )
             self.detected[name] = finding.state
-            self._set(name, conditions=finding.conditions)
+            self._update_subset_status(name, conditions=finding.conditions)
             self.waits += finding.waits
             labels |= finding.labels
         self.result.labels, self.result.detected = labels, self.detected
 
-    def _status_of(self, name: str) -> SubsetStatus:
+    def _get_subset_status(self, name: str) -> SubsetStatus:
+        """Return a subset's status. Raises Invalid if it has none, because the real controller crashes then."""
         held = self.statuses.get(name)
         if held is None:
             raise Invalid(f"the controller crashes on subset {name}, which has no status", "status.subsetStatuses")
         return held
 
-    def _set(self, name: str, **changes: Any) -> None:
-        self.statuses[name] = msgspec.structs.replace(self._status_of(name), **changes)
+    def _update_subset_status(self, name: str, **changes: Any) -> None:
+        """Replace fields of the status of the subset `name`."""
+        self.statuses[name] = msgspec.structs.replace(self._get_subset_status(name), **changes)
 
     def _mark_scaled_up(self, replicas: Mapping[str, int]) -> None:
-        """In reservation mode, mark a just-recovered subset unschedulable if it grows, so
-        its new pods start reserved.
-        """
+        """In reservation mode, mark a just-recovered subset unschedulable if it grows, so its new pods are reserved."""
         for name, state in self.detected.items() if self.ud.reserves else ():
             grows = replicas.get(name, 0) > self.existing[name].spec_replicas
             if state.marked and not state.unschedulable and grows:
                 new = build_schedulable_condition(
                     FALSE, "reschedule", "subset just recovered scaled up", self.found.now_us
                 )
-                self._set(name, conditions=with_subset_condition(self._status_of(name).conditions, new))
+                self._update_subset_status(
+                    name, conditions=with_subset_condition(self._get_subset_status(name).conditions, new)
+                )
 
     def _provision_and_update(self, replicas: Mapping[str, int]) -> str:
         """Plan the changes to the subsets' workloads, and return the error or "". Upstream: `manageSubsets`."""
@@ -261,22 +265,28 @@ class _Reconciler:
         self.provisioned = provision.did
         return updates.error
 
-    def _failed(self, error: str, event: Event) -> ReconcileResult:
+    def _finish_with_error(self, error: str, event: Event) -> ReconcileResult:
+        """Return the result with this error, and with `event` after the events so far. The status stays as it was."""
         self.result.error = error
         self.result.events = [*self.events, event]
         return self.result
 
-    def _succeeded(self) -> ReconcileResult:
+    def _finish_with_success(self) -> ReconcileResult:
+        """Return the result with its events, its new status and the shortest delay until another reconcile."""
         waits = [wait for wait in self.waits if wait > 0]
         self.result.requeue_us = min(waits, default=0)
         self.result.events = self.events
-        self.result.status = self._status()
+        self.result.status = self._build_status()
         return self.result
 
-    def _status(self) -> Status:
+    def _build_status(self) -> Status:
+        """Update the conditions and the subsets' statuses, and return the new status with the subsets' totals.
+
+        The updated revision becomes the current one once all replicas are updated and ready.
+        """
         if self.provisioned:
-            self._condition(Condition(PROVISIONED, TRUE, last_transition_time=self.time))
-        self._condition(Condition(SUBSET_UPDATED, TRUE, last_transition_time=self.time))
+            self._set_condition(Condition(PROVISIONED, TRUE, last_transition_time=self.time))
+        self._set_condition(Condition(SUBSET_UPDATED, TRUE, last_transition_time=self.time))
         self._count_subsets(self.result.allocation.replicas if self.result.allocation else {})
         counted = [updated_replicas(one, self.revisions.updated.name) for one in self.existing.values()]
         reserved = sum(one.reserved_pods for one in self.detected.values())
@@ -298,8 +308,9 @@ class _Reconciler:
         )
 
     def _count_subsets(self, replicas: Mapping[str, int]) -> None:
+        """Set each existing subset's status to its share of `replicas`, ready pods, partition and reserved pods."""
         for name, held in self.existing.items():
-            found, conditions = self.detected.get(name), self._status_of(name).conditions
+            found, conditions = self.detected.get(name), self._get_subset_status(name).conditions
             reserved = found.reserved_pods if found is not None else 0
             numbers = replicas.get(name, 0), held.ready_replicas, self.partitions.get(name, 0), reserved
             self.statuses[name] = SubsetStatus(name, *numbers, conditions)
