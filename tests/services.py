@@ -78,7 +78,7 @@ class using_redis:  # noqa: N801 - a context manager reads as a verb
         app.conf.broker_url = broker_url(url)
         app._pool = app.amqp._producer_pool = None
         redis.client.cache_clear()
-        exchange._deposit.cache_clear()
+        exchange._get_deposit_script.cache_clear()
 
 
 def layers_at(url: str) -> dict:

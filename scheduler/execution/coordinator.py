@@ -66,9 +66,10 @@ def decide(
 def preview_phase(
     cycle: Cycle, until: str, *, cluster_id: int, observe: Observer | None = None, quiet: float = 0.0
 ) -> None:
-    """Run an open cycle up to the phase `until` (Map or Reduce) and save its execution report, without deciding.
+    """Run an open cycle up to the phase `until` (Map or Reduce) without deciding, and save its execution report.
 
-    This serves stepping by phase. Scores are not logged, so finishing the cycle computes them again.
+    This serves stepping by phase. Scores are not logged, so finishing the cycle computes them again. A cycle that needs
+    no scoring gets no report.
     """
     recorder = Recorder()
     reporter = ProgressReporter(cycle.number, recorder.report, observe, quiet)
@@ -95,7 +96,10 @@ def _score(
     *,
     reduces: bool = True,
 ) -> tuple[Rows, Rows]:
-    """Return the raw and the normalized scores by plugin. Without `reduces`, the normalized scores are empty."""
+    """Run Map and Reduce, on workers if possible, and return the raw and the normalized scores by plugin.
+
+    Without `reduces`, only Map runs, and the normalized scores are empty.
+    """
     reporter.prepared(cycle.score_plugin_names)
     with recorder.phase("Prepare"):
         executor = _choose_executor(cycle, cluster_id, reporter)
@@ -115,7 +119,7 @@ def _map(
 ) -> Rows:
     """Run the map jobs and return each plugin's raw scores for all feasible nodes."""
     raw = {name: np.zeros(len(cycle.feasible), np.int64) for name in cycle.score_plugin_names}
-    jobs = [*_range_jobs(cycle, range_size), *_whole_list_jobs(cycle)]
+    jobs = [*_build_range_jobs(cycle, range_size), *_build_whole_list_jobs(cycle)]
     reporter.mapping(len(jobs))
     for count, done in enumerate(executor.run(jobs), start=1):
         first = done.job.first
@@ -129,7 +133,7 @@ def _map(
     return raw
 
 
-def _range_jobs(cycle: Cycle, size: int | None) -> list[Job]:
+def _build_range_jobs(cycle: Cycle, size: int | None) -> list[Job]:
     """Build one map job per range of nodes, covering all plugins that can score a range on its own."""
     in_parts, collects = len(cycle.score_plugin_names) > len(cycle.whole_lists), cycle.score_errors is not None
     return [
@@ -147,7 +151,7 @@ def _range_jobs(cycle: Cycle, size: int | None) -> list[Job]:
     ]
 
 
-def _whole_list_jobs(cycle: Cycle) -> list[Job]:
+def _build_whole_list_jobs(cycle: Cycle) -> list[Job]:
     """Build one map job for each plugin that must score all feasible nodes at once."""
     rows, collects = len(cycle.feasible), cycle.score_errors is not None
     return [
@@ -166,7 +170,7 @@ def _whole_list_jobs(cycle: Cycle) -> list[Job]:
 
 def _reduce(cycle: Cycle, raw: Rows, executor: Executor, recorder: Recorder, reporter: ProgressReporter) -> Rows:
     """Normalize scores to 0…100, with one job per plugin that implements it, and return the scores of all plugins."""
-    jobs = [_reduce_job(cycle, name, row) for name, row in raw.items() if _normalizes(cycle, name)]
+    jobs = [_build_reduce_job(cycle, name, row) for name, row in raw.items() if _normalizes(cycle, name)]
     reporter.reducing([job.label for job in jobs])
     normalized = dict(raw)
     for count, done in enumerate(executor.run(jobs), start=1):
@@ -177,19 +181,26 @@ def _reduce(cycle: Cycle, raw: Rows, executor: Executor, recorder: Recorder, rep
     return normalized
 
 
-def _reduce_job(cycle: Cycle, name: str, row: Int64Array) -> Job:
+def _build_reduce_job(cycle: Cycle, name: str, row: Int64Array) -> Job:
+    """Build the job that normalizes `row`, the raw scores of the plugin `name`."""
+
     def compute() -> Rows:
+        """Return the plugin's normalized scores under its name, computed in this process."""
         return {name: cycle.reduce(name, row)}
 
     return Job(f"reduce:{name}", "reduce", name, len(row), reduce_row, (name,), compute, {name: row})
 
 
 def _normalizes(cycle: Cycle, name: str) -> bool:
+    """Return whether the Score plugin `name` implements NormalizeScore. It is False before PreScore."""
     return cycle.scoring is not None and cycle.scoring.plugins[name].implements("normalize")
 
 
 def _choose_executor(cycle: Cycle, cluster_id: int, reporter: ProgressReporter) -> Executor:
-    """Return a Celery executor if workers can be used, or else an in-process executor with a note that says why."""
+    """Return a Celery executor if workers can be used, or else an in-process executor with a note that says why.
+
+    For the workers, this stores the cycle's scoring state in Redis.
+    """
     has_workers = presence.alive("worker")
     if has_workers is None:
         return InProcess("Computed in process: the broker is unavailable.")

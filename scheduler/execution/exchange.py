@@ -33,19 +33,15 @@ return 1
 
 
 class Result(msgspec.Struct, array_like=True):
-    """The result of one map or reduce task. Times are Unix seconds; `rows` is int64 of shape (plugins, nodes).
-
-    `error` says why the whole task failed. `cells` holds the errors of single plugins and nodes in
-    a map task that continued.
-    """
+    """The result of one map or reduce task."""
 
     worker: str
-    started: float
+    started: float  # Unix seconds, like `ended`
     ended: float
-    algorithms: list[str] = []
-    rows: bytes = b""
-    error: str = ""
-    cells: CellErrors = {}
+    algorithms: list[str] = []  # the plugins' names
+    rows: bytes = b""  # the scores, as int64 of shape (plugins, nodes)
+    error: str = ""  # why the whole task failed
+    cells: CellErrors = {}  # the errors of single plugins and nodes, in a map task that continued after them
 
     def arrays(self, length: int) -> dict[str, Int64Array]:
         """Decode `rows` into one score array per plugin. Raises `ValueError` unless each has `length` entries."""
@@ -54,6 +50,7 @@ class Result(msgspec.Struct, array_like=True):
 
 
 def pack(arrays: dict[str, Int64Array]) -> tuple[list[str], bytes]:
+    """Return the plugins' names, and their scores as int64 bytes: the `algorithms` and `rows` of a `Result`."""
     return list(arrays), b"".join(np.ascontiguousarray(row, np.int64).tobytes() for row in arrays.values())
 
 
@@ -78,6 +75,7 @@ class Exchange:
         return exchange
 
     def close(self) -> None:
+        """Delete the exchange's keys from Redis, after which no result is accepted."""
         client().unlink(self.prepared, self.results, self.rows, self.done)
 
     def load(self) -> Any | None:
@@ -88,7 +86,9 @@ class Exchange:
     def deposit(self, job: str, result: Result) -> bool:
         """Store a job's result and return True, or return False if it is a duplicate or the cycle is over."""
         packed = msgspec.msgpack.encode(result)
-        return bool(_deposit()(keys=[self.prepared, self.results, self.done], args=[job, packed, TTL_SECONDS]))
+        return bool(
+            _get_deposit_script()(keys=[self.prepared, self.results, self.done], args=[job, packed, TTL_SECONDS])
+        )
 
     def take(self, seconds: float) -> list[tuple[str, Result]]:
         """Return the results that arrived since the last call, waiting up to `seconds` (at most 1) for the first."""
@@ -103,9 +103,10 @@ class Exchange:
         """Return the name and result of each given job that has finished, without waiting."""
         names = list(jobs)
         packed = cast("list[bytes | None]", client().hmget(self.results, names) if names else [])
-        return [(name, _result(blob)) for name, blob in zip(names, packed, strict=True) if blob is not None]
+        return [(name, _decode_result(blob)) for name, blob in zip(names, packed, strict=True) if blob is not None]
 
     def put_rows(self, rows: dict[str, Int64Array]) -> None:
+        """Store raw scores in Redis by plugin name, for the reduce tasks."""
         packed: dict[Any, Any] = {name: np.ascontiguousarray(row, np.int64).tobytes() for name, row in rows.items()}
         pipe = client().pipeline(transaction=False)
         pipe.hset(self.rows, mapping=packed)
@@ -113,11 +114,13 @@ class Exchange:
         pipe.execute()
 
     def row(self, algorithm: str) -> Int64Array | None:
+        """Return the raw scores that `put_rows` stored for the plugin `algorithm`, or None if Redis has none."""
         blob = cast("bytes | None", client().hget(self.rows, algorithm))
         return None if blob is None else np.frombuffer(blob, np.int64)
 
 
-def _result(packed: bytes) -> Result:
+def _decode_result(packed: bytes) -> Result:
+    """Decode a stored result. An unreadable one becomes a result with an `error`."""
     try:
         return msgspec.msgpack.decode(packed, type=Result)
     except msgspec.MsgspecError as fault:
@@ -125,5 +128,6 @@ def _result(packed: bytes) -> Result:
 
 
 @cache
-def _deposit() -> Any:
+def _get_deposit_script() -> Any:
+    """Return the `DEPOSIT` script as a callable. It is registered once in each process."""
     return client().register_script(DEPOSIT)
