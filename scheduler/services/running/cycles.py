@@ -31,14 +31,14 @@ class _SupersededError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Stepped:
-    """The result of a step. `decision` is None while the cycle is still open. `tasks` holds the task timings."""
+    """The result of a step by one cycle or one phase."""
 
-    number: int
-    pod: str
-    phase: str
-    decision: Decision | None
+    number: int  # of the cycle
+    pod: str  # namespace/name
+    phase: str  # the one that was reached
+    decision: Decision | None  # None while the cycle is still open
     committed: Committed
-    tasks: Sequence[Any] = ()
+    tasks: Sequence[Any] = ()  # the timings of the map and reduce tasks
 
 
 def cycle_step(cluster_id: int, actor: str = "") -> Stepped | None:
@@ -55,15 +55,21 @@ def cycle_step_phase(cluster_id: int, actor: str = "", stops: Sequence[str] = PH
 
 
 def _step(cluster_id: int, actor: str) -> Stepped | None:
+    """Finish the open cycle, or else pop the next pod and finish its cycle. Return None if no pod can be popped."""
     cycle, _ = open_cycle(cluster_id, actor, tell=False)
     return _finish(cluster_id, cycle, actor) if cycle else None
 
 
 def _step_phase(cluster_id: int, actor: str, stops: Sequence[str]) -> Stepped | None:
+    """Make one attempt at `cycle_step_phase`. Raises `_SupersededError` if another process finishes the cycle first."""
     reached = ""
     _preview_next_phase(cluster_id, stops)
 
     def decide(simulation: Simulation) -> Sequence[Happened]:
+        """Pop a pod if no cycle is open, or else move to the next phase in `stops`, and return the events.
+
+        It sets `reached` to that phase, or to "" if it only remains to finish the cycle.
+        """
         nonlocal reached
         if simulation.open_cycle is None:
             reached = POP
@@ -81,9 +87,7 @@ def _step_phase(cluster_id: int, actor: str, stops: Sequence[str]) -> Stepped | 
 
 
 def _preview_next_phase(cluster_id: int, stops: Sequence[str]) -> None:
-    """If the open cycle's next phase is Map or Reduce, run it now so that the dashboard can
-    show its tasks and workers.
-    """
+    """Run the open cycle's next phase now if it is Map or Reduce, so that pages can show its tasks and workers."""
     with store.reading(cluster_id) as simulation:
         if simulation.open_cycle is None:
             return
@@ -96,6 +100,7 @@ def _preview_next_phase(cluster_id: int, stops: Sequence[str]) -> None:
 
 
 def _send_progress(cluster_id: int, progress: Progress) -> None:
+    """Send a cycle's partial scores to the cluster's websockets, unless this transaction has uncommitted writes."""
     if find_pending_write() is None:  # pages cannot see a cycle that is not committed
         send(cluster_id, dict(progress))
 
@@ -121,11 +126,12 @@ def phases_of(cycle: Cycle) -> tuple[str, ...]:
 def open_cycle(cluster_id: int, actor: str = "", pop: bool = True, tell: bool = True) -> tuple[Cycle | None, Committed]:
     """Return the open scheduling cycle (or None) and the write's result. With `pop`, start a cycle if none is open.
 
-    A cycle that a crashed process left open is resumed.
+    A cycle that a crashed process left open is resumed. `tell=False` skips notifying browsers.
     """
     cycle: Cycle | None = None
 
     def decide(simulation: Simulation) -> Sequence[Happened]:
+        """Pop a pod if `pop` is set and no cycle is open, and return the events. Set `cycle` to the open one."""
         nonlocal cycle
         events = simulation.handle(PopPod()) if pop and simulation.open_cycle is None else []
         cycle = simulation.cycle_for_open() if simulation.open_cycle is not None else None
@@ -136,10 +142,15 @@ def open_cycle(cluster_id: int, actor: str = "", pop: bool = True, tell: bool = 
 
 
 def _finish(cluster_id: int, cycle: Cycle, actor: str) -> Stepped:
+    """Filter and score the open cycle, on workers if possible, and commit its decision.
+
+    Raises `_SupersededError` if another process has finished it meanwhile.
+    """
     observe = partial(_send_progress, cluster_id)
     decision, tasks = execution.decide(cycle, cluster_id=cluster_id, observe=observe, quiet=QUIET_SECONDS)
 
     def decide(simulation: Simulation) -> Sequence[Happened]:
+        """Finish the cycle with `decision`, and return the events. Raises `_SupersededError` if it is over."""
         if simulation.open_cycle is None or simulation.open_cycle.number != cycle.number:
             raise _SupersededError
         return simulation.handle(FinishCycle(decision.to_data()))

@@ -1,4 +1,4 @@
-"""The Step that always goes on: a cycle or one of its phases, or else the next visible change."""
+"""Takes the board's Step: a scheduling cycle or one of its phases, or else the next visible change."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -19,12 +19,17 @@ _ends: LRUCache[store.Identity, int] = LRUCache(64)
 
 
 def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> int | None:
-    """Do the next thing that a person can see. Return the number of its last event, or None if nothing is left."""
+    """Run one cycle or, if no pod can be popped, advance to the next visible change, such as a reconcile.
+
+    With `by_phase`, a cycle advances by one of `MAIN_PHASES`. Return the number of the last event, or None if nothing
+    is left to do.
+    """
     stepped = cycle_step_phase(cluster_id, actor, MAIN_PHASES) if by_phase else cycle_step(cluster_id, actor)
     if stepped is not None:
         return stepped.committed.last_seq
 
     def decide(state: Simulation) -> Sequence[Event]:
+        """Advance the state to its next visible change, and return the events. There are none at the end of a run."""
         stored_seq = store.clip_seq(cluster_id, state.seq)  # during a run, the clock has just advanced
         return wait_for_change(state, recall_failures(cluster_id, stored_seq), partial(load_snapshot_facts, cluster_id))
 
@@ -36,5 +41,5 @@ def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> in
 
 
 def has_ended(cluster: Cluster, seq: int) -> bool:
-    """Return whether a Step of this process has found nothing left to do at event `seq`."""
+    """Return whether `take_step`, when it last found nothing left to do in this process, was at event `seq`."""
     return _ends.get(store.get_identity(cluster.pk)) == seq

@@ -37,7 +37,7 @@ from scheduler.services.writing.projection.tables import load_manifest
 from scheduler.services.writing.remaining_steps import would_interrupt_run
 from scheduler.store.log import read_cluster_column
 
-ATTEMPTS = 12  # of the runner, and the least of a Step whose cycle another process finishes
+ATTEMPTS = 12  # after conflicts, the runner tries a write at most this often, and a Step its cycle at least this often
 PATIENCE_SECONDS = 10.0  # a user's command is retried for this long
 RETRY_CHECKPOINT = 250  # events
 CONTENT_EVENTS = frozenset({"ObjectAdded", "ObjectUpdated", "ProfileChanged", "ScenarioLoaded"})  # hold users' text
@@ -79,6 +79,7 @@ def execute(cluster_id: int, *commands: Command, actor: str = "") -> Committed:
     """Run engine commands on a cluster atomically. Raises `Refused`, `Invalid`, `Busy`, `Cluster.DoesNotExist`."""
 
     def decide(simulation: Simulation) -> list[Happened]:
+        """Handle the commands in order, and return all their events."""
         return [event for command in commands for event in simulation.handle(command)]
 
     return write(cluster_id, decide, actor=actor)
@@ -130,6 +131,7 @@ def write(
 
 
 def _stop_runner(precedence: Precedence) -> None:
+    """Ask the runner to begin no slice and, unless in a transaction, wait for the end of its current one."""
     precedence.ask()
     if not connection.in_atomic_block:  # the slice may be waiting for this transaction's locks
         precedence.await_slice()
@@ -151,13 +153,14 @@ def write_observed(cluster_id: int, decide: Decide, save_position: Callable[[], 
 
 
 def apply_events(events: Sequence[Happened], state: Simulation) -> Sequence[Happened]:
+    """Apply events that were decided elsewhere to `state`, and return them, as the `decide` of a write must."""
     for event in events:
         state.apply(event)
     return events
 
 
 def record_new_cluster(cluster: Cluster) -> None:
-    """Record that a new cluster was saved, once the current transaction commits."""
+    """Record a new cluster as a pending write. Once that commits, it counts as a saved and successful write."""
     record_pending_write()
     defer_until_commit(partial(get_saved_writes().clusters.append, cluster.name))
     defer_until_commit(write_failures.record_success)
@@ -170,6 +173,7 @@ def _checkpoint_before_retry(cluster_id: int) -> None:
 
 
 def _advance_clock(simulation: Simulation, present_us: int | None) -> list[Happened]:
+    """Advance the clock to `present_us` and return the events. There are none if that is None or not in the future."""
     if present_us is None or simulation.now_us >= present_us:
         return []
     return simulation.handle(AdvanceClock(present_us))
@@ -186,6 +190,11 @@ def _write_once(
     mark: Callable[..., None] = mark_edit,
     interrupts: Callable[[Simulation, int], bool] | None = None,
 ) -> Committed:
+    """Make one attempt at `write`: decide, store the events, cache the state and notify browsers.
+
+    For an edit, `mark` records it in the same transaction, and `interrupts` says whether it interrupts a run. Raises
+    `_ConflictError` if another writer came first.
+    """
     present_us = None if by_run else live_clock.present_us(cluster_id)
     identity, simulation = store.borrow(cluster_id)
     expected = simulation.seq
@@ -231,12 +240,16 @@ def _write_once(
 
 
 def _record_saved_events(saved: SavedWrites, cluster: str, first_seq: int, last_seq: int) -> None:
+    """Add a committed range of events to the writes of this request or command, and record that writing works."""
     saved.add_events(cluster, first_seq, last_seq)
     write_failures.record_success()
 
 
 def _refuse_placeholders(events: Sequence[Happened]) -> None:
-    """Keep a workload that was read from a masked state from overwriting its real values."""
+    """Raise `Refused` if an event updates a workload with the placeholder of a masked value.
+
+    That keeps a workload that was read from a masked state from overwriting its real values.
+    """
     for event in events:
         change = event.happening
         is_workload = isinstance(change, ObjectUpdated) and get_kind(change.object_kind).is_workload
@@ -254,6 +267,11 @@ def _append(
     extras: Sequence[Callable[[], None]],
     is_step: bool,
 ) -> None:
+    """Store the events, the rows that they change and the cluster's head in one transaction, and call `extras` in it.
+
+    Raises `_ConflictError` if the log no longer ends at event `expected`. Unless `by_run`, the reason why the last run
+    ended is cleared, and an edit with a user's text removes the cluster's demo mark.
+    """
     if events[0].seq != expected + 1 or events[-1].seq != simulation.seq:
         raise RuntimeError(f"Events {events[0].seq}…{events[-1].seq} do not continue the log at {expected}.")
     rows = _prepare_rows(cluster_id, simulation, events)
@@ -275,11 +293,13 @@ def _append(
 
 
 def _has_users_text(event: Happened) -> bool:
+    """Return whether the event can hold text from a user: a manifest, profile, scenario or scheduler's report."""
     change = event.happening
     return event.kind in CONTENT_EVENTS or (isinstance(change, ObjectPatched) and is_report(change.patch))
 
 
 def _prepare_rows(cluster_id: int, simulation: Simulation, events: Sequence[Happened]) -> Rows:
+    """Return the row changes for the events, which may include a `Reset`. `simulation` is the state after them."""
     changes, touched = Changes.of(events), simulation.take_changes()
     if changes.reset_to is None:
         return prepare(cluster_id, simulation, changes, touched.nodes)
@@ -288,7 +308,10 @@ def _prepare_rows(cluster_id: int, simulation: Simulation, events: Sequence[Happ
 
 
 def _after_transaction(cluster_id: int, seq: int, tell: bool, is_edit: bool) -> None:
-    """Do `_after_commit` for a write in the caller's transaction. A later write saves the checkpoint instead."""
+    """Finish a write once the caller's transaction has committed: do `_after_commit`, and notify browsers if `tell`.
+
+    If the log has grown beyond `seq`, the checkpoint is left to that later write.
+    """
     try:
         if Cluster.objects.filter(pk=cluster_id, seq=seq).exists():
             _after_commit(*store.borrow(cluster_id, seq))

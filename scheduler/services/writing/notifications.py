@@ -29,22 +29,23 @@ _held: ContextVar[list[dict[str, Any]] | None] = ContextVar("held_news", default
 
 
 class _Summary(TypedDict):
-    """The `kinds` whose objects have changed `after` an event, and those of which only `statuses` have."""
+    """The kinds of objects that a batch of events has changed."""
 
-    after: int
+    after: int  # the event before the batch
     kinds: list[str]
-    statuses: list[str]
+    statuses: list[str]  # the kinds with a patch of the status alone, which does not count for `kinds`
 
 
 def group_of(cluster_id: int) -> str:
+    """Return the name of the Channels group of the cluster's websockets."""
     return f"cluster-{cluster_id}"
 
 
 def publish(cluster_id: int, seq: int, events: Sequence[Event] | None = None, *, is_edit: bool = False) -> None:
     """Notify the cluster's websocket clients that its log has reached event `seq`, and wake the runner.
 
-    With the `events` that end there, the message has a `_Summary`, so that watches of other kinds need not look.
-    A busy server does not drop the frame of an edit.
+    With the `events` that end there, the message says which kinds have changed, so that watches of other kinds need not
+    look. `is_edit` keeps a busy server from dropping the frame. Inside `hold_news`, the message waits.
     """
     message: dict[str, Any] = {"type": "news", "cluster": cluster_id, "seq": seq}
     if is_edit:
@@ -59,7 +60,7 @@ def publish(cluster_id: int, seq: int, events: Sequence[Event] | None = None, *,
 
 @contextmanager
 def hold_news() -> Iterator[None]:
-    """Publish only at the end of the block, so that no board is drawn for a state that the block leaves at once."""
+    """Delay the messages of `publish` until the end of the block, so that no board draws an intermediate state."""
     held: list[dict[str, Any]] = []
     token = _held.set(held)
     try:
@@ -71,11 +72,13 @@ def hold_news() -> Iterator[None]:
 
 
 def _announce(message: dict[str, Any]) -> None:
+    """Send a message to its cluster's websockets and, if that succeeds, wake the runners."""
     if send(message["cluster"], message):
         wake_runners(message["cluster"])
 
 
 def _summarize(seq: int, events: Sequence[Event]) -> _Summary | None:
+    """Return the kinds that the `events` up to `seq` have changed, or None if one concerns the whole cluster."""
     kinds, statuses = set(), set()
     for event in events:
         change = event.happening

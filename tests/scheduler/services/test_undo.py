@@ -13,7 +13,7 @@ from tests.scheduler.random_life import Life
 @pytest.fixture
 def never_whole(monkeypatch):
     """The short way also where it is the longer one."""
-    monkeypatch.setattr(undo, "_length", lambda stretches: 0)
+    monkeypatch.setattr(undo, "_count_events", lambda stretches: 0)
     monkeypatch.setattr(undo, "build_all_rows", lambda *_: pytest.fail("the whole log was read"))
 
 

@@ -16,6 +16,7 @@ PodKey = tuple[str, str]
 
 
 def pod_key(text: str) -> PodKey:
+    """Split `namespace/name` into a pod's key."""
     namespace, _, name = text.partition("/")
     return namespace, name
 
@@ -29,15 +30,12 @@ class ObjectState(NamedTuple):
 
 
 class Patch(TypedDict, total=False):
-    """The values that scheduling writes into a pod's manifest: its node, start time and nominated node.
-
-    `phase` is the one that a patch has set since.
-    """
+    """The values that scheduling writes into a pod's manifest."""
 
     node: str
-    started: str
-    phase: str
-    nominated: str
+    started: str  # its start time
+    phase: str  # only if a patch after the binding has set one
+    nominated: str  # the nominated node; "" clears it
 
 
 class Merges(NamedTuple):
@@ -49,38 +47,37 @@ class Merges(NamedTuple):
 
 @dataclass(slots=True)
 class Changes:
-    """The net effect of a batch of events, from which the table rows are updated.
+    """The net effect of a batch of events, from which the table rows are updated."""
 
-    `pods` holds the columns to overwrite for each pod whose scheduling status may have changed. `merges` holds the
-    patches of objects whose full manifest is not in the batch. `created_us` holds the creation time of each added
-    object, which no later event changes.
-    """
-
-    objects: dict[ObjectKey, ObjectState] = field(default_factory=dict)
+    objects: dict[ObjectKey, ObjectState] = field(default_factory=dict)  # those with a full manifest in the batch
     added: set[ObjectKey] = field(default_factory=set)
-    created_us: dict[ObjectKey, int] = field(default_factory=dict)
-    deleted: set[ObjectKey] = field(default_factory=set)
-    patches: dict[PodKey, Patch] = field(default_factory=dict)
-    merges: dict[ObjectKey, Merges] = field(default_factory=dict)
-    pods: dict[PodKey, dict[str, Any]] = field(default_factory=dict)
+    created_us: dict[ObjectKey, int] = field(default_factory=dict)  # of the added objects
+    deleted: set[ObjectKey] = field(default_factory=set)  # those that existed before the batch
+    patches: dict[PodKey, Patch] = field(default_factory=dict)  # bindings and nominations
+    merges: dict[ObjectKey, Merges] = field(default_factory=dict)  # for objects without a full manifest in the batch
+    pods: dict[PodKey, dict[str, Any]] = field(default_factory=dict)  # columns to set, if the status may have changed
     configuration: dict[str, Any] | None = None
     configuration_seq: int = 0
-    reset_to: int | None = None
+    reset_to: int | None = None  # the event to which the last `Reset` went back
 
     @classmethod
     def of(cls, events: Iterable[Event]) -> "Changes":
+        """Return the net effect of these events, which must be in the order of the log."""
         changes = cls()
         for event in events:
             changes.take(event.happening, event)
         return changes
 
     def pod(self, key: PodKey, event: Event, **columns: Any) -> None:
+        """Record that `event` may have changed a pod's scheduling status, and any `columns` to set in its row."""
         self.pods.setdefault(key, {}).update(columns, changed_seq=event.seq)
 
     def patch(self, key: PodKey, **fields: str) -> None:
+        """Record values of a `Patch` to write into a pod's manifest."""
         self.patches.setdefault(key, {}).update(fields)  # type: ignore[typeddict-item]
 
     def put(self, key: ObjectKey, manifest: dict[str, Any], event: Event) -> None:
+        """Record an object's full manifest, which replaces its earlier patches. A pod is also marked as changed."""
         first = self.objects.get(key)
         self.objects[key] = ObjectState(manifest, event.seq, first.created_us if first else event.at_us)
         self.merges.pop(key, None)
@@ -90,16 +87,16 @@ class Changes:
 
     @singledispatchmethod
     def take(self, happening: Any, event: Event) -> None:
-        """Record an event's effect, dispatching on the payload's type. This default ignores
-        events that affect no table.
-        """
+        """Record an event's effect, dispatching on the payload's type. This default ignores the event."""
 
     @take.register
     def _(self, happening: happenings.ClusterCreated | happenings.ProfileChanged, event: Event) -> None:
+        """Record the scheduler configuration, and the event that set it."""
         self.configuration, self.configuration_seq = happening.configuration, event.seq
 
     @take.register
     def _(self, happening: happenings.ObjectAdded, event: Event) -> None:
+        """Record a new object with its manifest. Its creation time is the manifest's, or else the event's."""
         key = key_of(happening.object_kind, happening.manifest)
         self.added.add(key)
         stated_us = parse_time(happening.manifest["metadata"].get("creationTimestamp"))
@@ -108,10 +105,15 @@ class Changes:
 
     @take.register
     def _(self, happening: happenings.ObjectUpdated, event: Event) -> None:
+        """Record the object's new manifest."""
         self.put(key_of(happening.object_kind, happening.manifest), happening.manifest, event)
 
     @take.register
     def _(self, happening: happenings.ObjectPatched, event: Event) -> None:
+        """Merge the patch into the object's manifest if the batch has it, or else keep it in `merges`.
+
+        A pod is also marked as changed. If the batch has bound it, a new phase is added to that binding.
+        """
         key = build_key(happening.object_kind, happening.namespace, happening.name)
         if known := self.objects.get(key):
             self.objects[key] = ObjectState(merge_patch(known.manifest, happening.patch), event.seq, known.created_us)
@@ -126,6 +128,7 @@ class Changes:
 
     @take.register
     def _(self, happening: happenings.ObjectDeleted, event: Event) -> None:
+        """Forget the object's changes so far, and record its deletion unless the batch has also added it."""
         key = build_key(happening.object_kind, happening.namespace, happening.name)
         if key in self.added:
             self.added.discard(key)
@@ -140,14 +143,17 @@ class Changes:
 
     @take.register
     def _(self, happening: happenings.PodMoved | happenings.PodUnqueued, event: Event) -> None:
+        """Mark the pod as changed, so that its queue and status are written again."""
         self.pod(pod_key(happening.pod), event)
 
     @take.register
     def _(self, happening: happenings.CycleStarted, event: Event) -> None:
+        """Mark the pod as changed, with its new number of attempts."""
         self.pod(pod_key(happening.pod), event, attempts=happening.attempt)
 
     @take.register
     def _(self, happening: happenings.CycleFinished, event: Event) -> None:
+        """Mark the pod as changed. If it was bound, record its node and, if it starts at once, its start time."""
         key, decision = pod_key(happening.pod), happening.decision
         self.pod(key, event)
         if decision["outcome"] == "bound" and not happening.starts_pod:
@@ -157,10 +163,12 @@ class Changes:
 
     @take.register
     def _(self, happening: happenings.PodNominated, event: Event) -> None:
+        """Mark the pod as changed, and record its nominated node."""
         key = pod_key(happening.pod)
         self.pod(key, event)
         self.patch(key, nominated=happening.node)
 
     @take.register
     def _(self, happening: happenings.ResetDone, event: Event) -> None:
+        """Record the event to which the cluster was reset."""
         self.reset_to = happening.to_seq

@@ -90,6 +90,7 @@ def build_object_columns(kind: str, value: objects.KubernetesObject) -> dict[str
 
 
 def _build_owner_columns(value: objects.KubernetesObject) -> dict[str, str]:
+    """Return the kind, namespace and name of the object's controller as columns, or {} if it has none."""
     if (owner := get_controller(value)) is None:
         return {}
     kind, namespace, name = build_key(objects.kind_of(owner.api_version, owner.kind), namespace_of(value), owner.name)

@@ -15,11 +15,16 @@ from scheduler.models import KubeObject
 
 
 def find_owner_kind(state: SimulationState, key: ObjectKey) -> str:
-    """Return the column's value: the kind under which to look for the object's controller, or "" if it has none."""
+    """Return an object's `owner_kind` column: the kind under which its controller is stored, or "" if it has none."""
     return _resolve_kind(state, key)[: KubeObject._meta.get_field("owner_kind").max_length]
 
 
 def _resolve_kind(state: SimulationState, key: ObjectKey) -> str:
+    """Return the kind under which to look for the object's controller, or "" if the object is gone or has none.
+
+    For a custom resource, it is `Kind.group` if the owner is stored so, or if its namesake under `Kind` is of another
+    group.
+    """
     member = state.cluster.get(*key)
     if member is None or (owner := get_controller(member)) is None:
         return ""

@@ -15,7 +15,7 @@ _held_rows: ContextVar[list[models.Model] | None] = ContextVar("held_rows", defa
 
 
 def has_dependents(table: type[models.Model]) -> bool:
-    """Return whether another app acts on the deletion of the table's rows."""
+    """Return whether another app acts on the deletion of the table's rows, through a signal or a relation."""
     if pre_delete.has_listeners(table) or post_delete.has_listeners(table):
         return True
     if table._meta.private_fields:  # a `GenericRelation`
@@ -25,7 +25,10 @@ def has_dependents(table: type[models.Model]) -> bool:
 
 
 def delete_gone_rows(table: type[models.Model], ids: list[int]) -> None:
-    """Delete rows, whose IDs must fit in one query. Raises `DeletionRefused`."""
+    """Delete rows by ID, so that other apps' `on_delete` and signals act: now, or at the end of `hold_deletions`.
+
+    The IDs must fit in one query. Raises `DeletionRefused`.
+    """
     if not has_dependents(table):
         _erase_rows(table, ids)
         return
@@ -40,6 +43,7 @@ def delete_gone_rows(table: type[models.Model], ids: list[int]) -> None:
 
 
 def are_deletions_held() -> bool:
+    """Return whether this runs inside `hold_deletions`."""
     return _held_rows.get() is not None
 
 
@@ -65,6 +69,7 @@ def hold_deletions() -> Iterator[None]:
 
 
 def _release_rows(held: list[models.Model]) -> None:
+    """Let `on_delete` and the signals act for those of the held rows that have not returned."""
     absent = [row for row in dict.fromkeys(held) if not type(row)._base_manager.filter(pk=row.pk).exists()]
     while absent:
         by_name = {(type(row), *_read_name(row).values()): row for row in absent}  # namesakes take turns
@@ -74,7 +79,11 @@ def _release_rows(held: list[models.Model]) -> None:
 
 
 def _delete_absent_rows(rows: list[models.Model]) -> None:
-    """Store them once more, in place of any namesakes, because a receiver of `pre_delete` may read them."""
+    """Insert rows that were erased, and delete them through Django, so that `on_delete` and the signals act.
+
+    They are inserted because a receiver of `pre_delete` may read them. Stored rows of the same names are taken out
+    meanwhile.
+    """
     namesakes = [namesake for row in rows for namesake in type(row)._base_manager.filter(**_read_name(row))]
     for table, members in by_table(namesakes):
         _erase_rows(table, [row.pk for row in members])
@@ -88,8 +97,10 @@ def _delete_absent_rows(rows: list[models.Model]) -> None:
 
 
 def _read_name(row: models.Model) -> dict[str, Any]:
+    """Return the values of the row's natural key, such as its cluster, namespace and name, by column."""
     return {column: getattr(row, column) for column in identity_of(type(row))}
 
 
 def _erase_rows(table: type[models.Model], ids: list[int]) -> None:
+    """Delete rows with plain SQL, so that no `on_delete` or signal acts."""
     execute_many(f"DELETE FROM {table._meta.db_table} WHERE id = %s", [(row_id,) for row_id in ids])

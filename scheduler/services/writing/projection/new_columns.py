@@ -22,17 +22,24 @@ _log = logging.getLogger("scheduler.services.projection.new_columns")  # release
 
 
 def request_rebuilds(plan: Iterable[tuple[Migration, bool]]) -> None:
-    """Mark every cluster if a migration outdates its rows. Done first, this outlasts an interrupted `migrate`."""
-    if any(_outdates_rows(migration) for migration, is_reversed in plan if not is_reversed) and _has_marks():
+    """Mark every cluster with `awaits_rebuild` if a migration in the plan outdates its rows.
+
+    Called before the migrations run, this outlasts an interrupted `migrate`.
+    """
+    if any(_outdates_rows(migration) for migration, is_reversed in plan if not is_reversed) and _has_rebuild_column():
         Cluster.objects.update(awaits_rebuild=True)
 
 
 def has_pending_rebuilds() -> bool:
-    return _has_marks() and Cluster.objects.filter(awaits_rebuild=True).exists()
+    """Return whether any cluster is marked with `awaits_rebuild`. It is False before that column exists."""
+    return _has_rebuild_column() and Cluster.objects.filter(awaits_rebuild=True).exists()
 
 
 def fill_new_columns(plan: Iterable[tuple[Migration, bool]]) -> None:
-    """Rebuild the clusters whose rows were outdated by these migrations, or by those of an interrupted `migrate`."""
+    """Rebuild the clusters whose rows were outdated by these migrations, or by those of an interrupted `migrate`.
+
+    While migrations remain to be applied, it only warns. A cluster that fails is logged and skipped.
+    """
     request_rebuilds(plan)
     if not has_pending_rebuilds():
         return
@@ -50,6 +57,7 @@ def fill_new_columns(plan: Iterable[tuple[Migration, bool]]) -> None:
 
 
 def _upgrade_rows(cluster: Cluster) -> None:
+    """Rebuild the cluster's rows. If a row that is not in its log cannot be deleted, keep all such rows, and warn."""
     try:
         rebuild(cluster.pk)
     except DeletionRefused as refusal:
@@ -57,12 +65,13 @@ def _upgrade_rows(cluster: Cluster) -> None:
         print(f"warning: {cluster} keeps the rows that are not in its log. {refusal}", file=sys.stderr)
 
 
-def _has_marks() -> bool:
-    """The migration that adds the column marks every cluster."""
+def _has_rebuild_column() -> bool:
+    """Return whether the column `awaits_rebuild` exists yet. The migration that adds it marks every cluster."""
     return ("scheduler", "0041_pending_rebuilds") in MigrationRecorder(connection).applied_migrations()
 
 
 def _outdates_rows(migration: Migration) -> bool:
+    """Return whether the migration sets `rebuilds_rows`, or adds a column to a table that is derived from the log."""
     if getattr(migration, "rebuilds_rows", False):
         return True
     tables = {table._meta.label_lower for table in PROJECTED}

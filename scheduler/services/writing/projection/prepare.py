@@ -33,14 +33,14 @@ def prepare(
         row = rows.object_row(cluster_id, key, build_manifest(changes, key), seq, created_us)
         row.created_us = changes.created_us.get(key, row.created_us)
         (written.inserted if everything or key in changes.added else written.replaced).append(row)
-    written.replaced += _merged_rows(cluster_id, changes)
+    written.replaced += _build_merged_rows(cluster_id, changes)
     _update_pod_status(written, simulation, changes)
     _resolve_custom_owners(written, simulation)
     if not everything:
         written.owner_kinds = find_dependents_owner_kinds(simulation, changes.objects.keys() | changes.deleted)
         update_starting_pods(written, simulation, changes)
     _sum_nodes(written, simulation, set(nodes))
-    written.patched = dict(_patched_manifests(cluster_id, changes))
+    written.patched = dict(_build_patched_manifests(cluster_id, changes))
     if changes.configuration is not None:
         written.profiles = rows.profile_rows(cluster_id, changes.configuration, changes.configuration_seq)
     return written
@@ -55,15 +55,14 @@ def build_manifest(changes: Changes, key: ObjectKey) -> dict[str, Any]:
 
 
 def _resolve_custom_owners(written: Rows, simulation: Simulation) -> None:
+    """Correct `owner_kind` in the inserted and replaced rows whose controller is a custom resource."""
     for row in (*written.inserted, *written.replaced):
         if isinstance(row, Pod | KubeObject) and row.owner_kind and row.owner_kind not in KINDS:
             row.owner_kind = find_owner_kind(simulation, row.object_key)
 
 
 def _update_pod_status(written: Rows, simulation: Simulation, changes: Changes) -> None:
-    """Add the current scheduling status of each changed pod to `written`, for both the pod
-    table and the queue table.
-    """
+    """Add the current scheduling status of each changed pod to `written`, for the pod table and the queue table."""
     inserted = {(row.namespace, row.name): row for row in written.inserted if isinstance(row, Pod)}
     for key, updates in changes.pods.items():
         name = "/".join(key)
@@ -90,7 +89,10 @@ def build_status_columns(simulation: Simulation, pod: str) -> dict[str, Any]:
 
 
 def update_starting_pods(written: Rows, simulation: Simulation, changes: Changes) -> None:
-    """Add the pods whose status may change without an event of their own: with the settings, or with their node."""
+    """Add to `written` the status of the bound pods that have not started, where it may change without a pod's event.
+
+    That is so for all of them if the configuration has changed, and else for those on added or deleted nodes.
+    """
     nodes = [name for kind, _, name in changes.added | changes.deleted if kind == "Node"]
     if not nodes and changes.configuration is None:
         return
@@ -105,6 +107,7 @@ def update_starting_pods(written: Rows, simulation: Simulation, changes: Changes
 
 
 def _sum_nodes(written: Rows, simulation: Simulation, touched: set[str]) -> None:
+    """Add to `written` the resource usage of its own node rows and of the `touched` nodes. This modifies `touched`."""
     for row in (*written.inserted, *written.replaced):
         if isinstance(row, Node):
             row.requested_milli_cpu, row.requested_memory, row.pod_count = usage_of(simulation, row.name)
@@ -120,7 +123,7 @@ def usage_of(simulation: Simulation, node: str) -> tuple[int, int, int]:
     return cpu, memory, len(pods)
 
 
-def _merged_rows(cluster_id: int, changes: Changes) -> Iterable[rows.Row]:
+def _build_merged_rows(cluster_id: int, changes: Changes) -> Iterable[rows.Row]:
     """Yield new rows for patched objects, by applying the patches to their stored manifests."""
     for kind in {key[0] for key in changes.merges}:
         for namespace, names in by_namespace([key[1:] for key in changes.merges if key[0] == kind]):
@@ -132,7 +135,7 @@ def _merged_rows(cluster_id: int, changes: Changes) -> Iterable[rows.Row]:
                 yield rows.object_row(cluster_id, (kind, namespace, name), merged, merges.seq, created_us)
 
 
-def _patched_manifests(cluster_id: int, changes: Changes) -> Iterable[tuple[PodKey, str]]:
+def _build_patched_manifests(cluster_id: int, changes: Changes) -> Iterable[tuple[PodKey, str]]:
     """Yield the key and updated JSON manifest of each stored pod that the batch only binds or nominates."""
     written = changes.objects.keys() | changes.merges.keys()
     keys = [key for key in changes.patches if ("Pod", *key) not in written]

@@ -53,9 +53,7 @@ def read_object_events(
 
 
 def read_changes(cluster_id: int, simulation: Simulation) -> Changes:
-    """Return the log's net effect on the objects in `simulation`. For a long log, only those objects' events
-    are read.
-    """
+    """Return the log's net effect on the objects in `simulation`. Of a long log, only their events are read."""
     objects = simulation.cluster.objects
     if simulation.seq - store.first_seq(cluster_id) < EVENTS_PER_OBJECT * sum(map(len, objects.values())):
         return Changes.of(history(cluster_id, simulation.seq))
@@ -88,7 +86,10 @@ def rebuild(cluster_id: int, *, keeps_stray_rows: bool = False) -> int:
 
 
 def _start_log(cluster: Cluster) -> int:
-    """Give the first event to a cluster that was saved without one, and return its number."""
+    """Write the first events and a checkpoint for a cluster that was saved without a log.
+
+    Return the number of the last event.
+    """
     start_us = int(cluster.created.timestamp()) * SECOND_US
     settings = {"controllers": True, "grace_periods": True, "keyed_draws": True}
     simulation, events = Simulation.create(cluster.name, 1, start_us, {}, settings)
@@ -111,7 +112,10 @@ def build_head_columns(simulation: Simulation) -> dict[str, Any]:
 
 
 def _read_head(cluster_id: int) -> dict[str, dict[str, Any]]:
-    """Leave out the tally, to which releases add counters."""
+    """Lock the cluster's row, and return its columns that follow the log, keyed like a row of `snapshot`.
+
+    The tally is left out, because releases add counters to it.
+    """
     cluster = Cluster.objects.lock().get(pk=cluster_id)
     return {f"Cluster {cluster}": {name: getattr(cluster, name) for name in ("seq", "now_us", "start_us", "cycle")}}
 
@@ -132,18 +136,22 @@ def differences(cluster_id: int) -> list[str]:
 
 def snapshot(cluster_id: int) -> dict[str, dict[str, Any]]:
     """Return the column values of every row derived from the cluster's log, keyed by table and name, without ids."""
-    return {f"{table.__name__} {row}": _columns(row) for table in PROJECTED for row in _rows(table, cluster_id)}
+    return {
+        f"{table.__name__} {row}": _read_columns(row) for table in PROJECTED for row in _iterate_rows(table, cluster_id)
+    }
 
 
-def _rows(table: type[models.Model], cluster_id: int) -> Iterator[models.Model]:
+def _iterate_rows(table: type[models.Model], cluster_id: int) -> Iterator[models.Model]:
     return table._default_manager.filter(cluster_id=cluster_id).order_by().iterator(2_000)
 
 
-def _columns(row: models.Model) -> dict[str, Any]:
+def _read_columns(row: models.Model) -> dict[str, Any]:
+    """Return the row's values by column, without its primary key."""
     return {f.attname: f.value_from_object(row) for f in row._meta.concrete_fields if not f.primary_key}
 
 
 def _describe_difference(stored: dict[str, Any] | None, rebuilt: dict[str, Any] | None) -> str:
+    """Return a phrase that says how a stored row differs from the rebuilt one. None stands for an absent row."""
     if stored is None:
         return "is missing"
     if rebuilt is None:
@@ -155,4 +163,5 @@ def _describe_difference(stored: dict[str, Any] | None, rebuilt: dict[str, Any] 
 
 
 def _format_value(value: Any) -> str:
+    """Return the start of the value's `repr`, or "unset" for a missing one."""
     return "unset" if value is MISSING else repr(value)[:150]

@@ -13,21 +13,26 @@ from scheduler.services.writing.sql import chunks, identity_of, upsert
 
 
 def _list_name_columns(table: type[models.Model]) -> list[str]:
+    """Return the columns of the table's natural key, such as namespace and name, without the cluster."""
     return [column for column in identity_of(table) if column != "cluster_id"]
 
 
 def _list_key_columns(table: type[models.Model]) -> list[str]:
-    """Return the columns that identify a row within its cluster. A namesake with another UID is another object."""
+    """Return the columns that identify an object within its cluster: its name columns, and any `uid`."""
     columns = _list_name_columns(table)
     return [*columns, "uid"] if hasattr(table, "uid") else columns
 
 
 def _build_key(table: type[models.Model], values: list[str]) -> str:
+    """Join the model's name and the values with slashes, as in `Pod/default/web`."""
     return "/".join([table.__name__, *values])
 
 
 def _is_same_object(uid: str, other_uid: str) -> bool:
-    """Compare namesakes. An update can give a UID to an object without one, whereas a recreation numbers it."""
+    """Return whether two objects of the same name are one object, judging by their UIDs.
+
+    If one has no UID, they are, unless the other's is numbered as that of a recreation: an update can add a UID.
+    """
     if uid and other_uid:
         return uid == other_uid
     _, number = split_uid(uid or other_uid)
@@ -49,13 +54,16 @@ class RowIds:
         self._keeps_all = keeps_all
 
     def expect_rows(self, rows: Iterable[models.Model]) -> None:
-        """Name the unsaved rows of objects that exist after the write."""
+        """Register the unsaved rows of objects that exist after the write, so that `delete_rows` keeps their IDs."""
         for row in rows:
             names = [getattr(row, column) for column in _list_name_columns(type(row))]
             self._expected[_build_key(type(row), names)] = row
 
     def delete_rows(self, rows: models.QuerySet[Any]) -> None:
-        """Delete the rows of objects that are not expected. Each other row stays, and gives its ID to its successor."""
+        """Delete these rows, except those of expected objects, whose unsaved rows get the stored rows' IDs.
+
+        The freed IDs are remembered for `restore_ids` and `retire_ids`. With `keeps_all`, nothing is deleted.
+        """
         table, gone_ids = rows.model, []
         for row_id, *values in rows.order_by().values_list("pk", *_list_key_columns(table)):
             self._used.add((table, row_id))
@@ -68,6 +76,7 @@ class RowIds:
             delete_gone_rows(table, chunk)
 
     def _find_successor(self, table: type[models.Model], key_values: list[str]) -> models.Model | None:
+        """Return the expected row for the same object as the stored row with these `_list_key_columns`, or None."""
         if not hasattr(table, "uid"):
             return self._expected.get(_build_key(table, key_values))
         *names, uid = key_values
@@ -77,7 +86,7 @@ class RowIds:
         return namesake if _is_same_object(uid, namesake.serializable_value("uid")) else None
 
     def restore_ids(self, table: type[models.Model], rows: list[models.Model]) -> None:
-        """Set the primary key of each unsaved row that was stored before. The rows must fit in one query."""
+        """Give each unsaved row the ID that its object had before, if that is free. The rows must fit in one query."""
         columns, missing = _list_key_columns(table), {}
         for row in rows:
             key = _build_key(table, [getattr(row, column) for column in columns])
@@ -93,7 +102,10 @@ class RowIds:
                 missing[key].pk = row_id
 
     def retire_ids(self) -> None:
-        """Store the IDs that are still free. A mirror has no undo, and its history has a size limit."""
+        """Store the freed IDs that no row has taken back, so that an undo can restore them.
+
+        A mirror's are not stored: it has no undo, and its history has a size limit.
+        """
         if self._freed and not Mirror.objects.filter(pk=self._cluster_id).exists():
             freed = self._freed.items()
             upsert(RetiredId, [RetiredId(cluster_id=self._cluster_id, key=key, row_id=row_id) for key, row_id in freed])

@@ -46,14 +46,15 @@ def object_columns(
 
 def truncate_columns(model: type[Row | QueueEntry], values: dict[str, Any]) -> dict[str, Any]:
     """Truncate the strings in `values` to their columns' lengths, in place, as PostgreSQL rejects longer ones."""
-    for name, max_length in _lengths(model).items():
+    for name, max_length in _get_max_lengths(model).items():
         if len(values.get(name, "")) > max_length:
             values[name] = values[name][:max_length]
     return values
 
 
 @cache
-def _lengths(model: type[Row | QueueEntry]) -> dict[str, int]:
+def _get_max_lengths(model: type[Row | QueueEntry]) -> dict[str, int]:
+    """Return the `max_length` of each of the model's `CharField` columns."""
     fields = (field for field in model._meta.concrete_fields if isinstance(field, CharField))
     return {field.attname: field.max_length for field in fields if field.max_length}
 

@@ -23,30 +23,27 @@ PRESERVED_ON_UPDATE = {"created_us", "attempts"}
 
 
 def table_of(kind: str) -> type[models.Model]:
+    """Return the model that stores objects of this kind. It is `KubeObject` for a kind without its own."""
     return OBJECT_TABLES.get(kind, KubeObject)
 
 
 @dataclass(slots=True)
 class Rows:
-    """The row changes for one batch of events.
-
-    `moved` (scheduling columns) and `patched` (manifests as JSON) update pods that already have rows. With
-    `restores`, the `inserted` objects may have rows, which are updated, or have had rows, whose IDs they get again.
-    """
+    """The row changes for one batch of events."""
 
     cluster_id: int
-    wipe: bool = False
+    wipe: bool = False  # whether to delete every stored row that has no new one
     deleted: set[ObjectKey] = field(default_factory=set)
     inserted: list[models.Model] = field(default_factory=list)
     replaced: list[models.Model] = field(default_factory=list)
-    moved: dict[PodKey, dict[str, Any]] = field(default_factory=dict)
-    patched: dict[PodKey, str] = field(default_factory=dict)
-    sums: dict[str, tuple[int, int, int]] = field(default_factory=dict)
+    moved: dict[PodKey, dict[str, Any]] = field(default_factory=dict)  # the scheduling columns of stored pods
+    patched: dict[PodKey, str] = field(default_factory=dict)  # the manifests of stored pods, as JSON
+    sums: dict[str, tuple[int, int, int]] = field(default_factory=dict)  # `SUM_COLUMNS` by node name
     queued: list[QueueEntry] = field(default_factory=list)
-    unqueued: list[str] = field(default_factory=list)
-    profiles: list[Profile] | None = None
-    restores: bool = False
-    owner_kinds: dict[ObjectKey, str] = field(default_factory=dict)
+    unqueued: list[str] = field(default_factory=list)  # namespace/name of the pods that are in no queue
+    profiles: list[Profile] | None = None  # None if they are unchanged
+    restores: bool = False  # whether `inserted` objects may have rows to update, or earlier IDs to get back
+    owner_kinds: dict[ObjectKey, str] = field(default_factory=dict)  # the `owner_kind` column of stored objects
 
     def write(self, ids: RowIds | None = None) -> None:
         """Write the changes to the database. Call this in the transaction that appends the events."""
@@ -68,7 +65,7 @@ class Rows:
         ids.retire_ids()
 
     def _list_successors(self) -> Iterator[models.Model]:
-        """Yield the new rows that may stand for an object whose row is stored."""
+        """Yield the new rows that may stand for an object whose row is stored, and should then keep its ID."""
         yield from self.profiles or ()
         if self.restores:
             yield from self.inserted
@@ -76,14 +73,16 @@ class Rows:
             yield from self.queued
 
     def _delete(self, ids: RowIds) -> None:
+        """Delete the rows of the `deleted` objects, or with `wipe` all of the cluster's, unless `ids` expects them."""
         if self.wipe:
             for table in PROJECTED:
-                ids.delete_rows(_owned(table, self.cluster_id))
+                ids.delete_rows(_select_cluster_rows(table, self.cluster_id))
         for kind, keys in groupby(sorted(self.deleted), key=lambda key: key[0]):
             for namespace, names in by_namespace([key[1:] for key in keys]):
                 ids.delete_rows(select_rows(self.cluster_id, kind, namespace).filter(name__in=names))
 
     def _write_pods(self) -> None:
+        """Update the stored pods' columns from `moved`, and their manifests from `patched`."""
         table = Pod._meta.db_table
         columns = ", ".join(f"{name} = COALESCE(%s, {name})" for name in POD_COLUMNS)
         where = "WHERE cluster_id = %s AND namespace = %s AND name = %s"
@@ -97,6 +96,7 @@ class Rows:
         )
 
     def _write_owner_kinds(self) -> None:
+        """Update the `owner_kind` column of the objects in `owner_kinds`, where it differs."""
         if not self.owner_kinds:
             return
         update = "SET owner_kind = %s WHERE owner_kind <> %s AND cluster_id = %s AND namespace = %s AND name = %s"
@@ -107,6 +107,7 @@ class Rows:
         )
 
     def _write_sums(self) -> None:
+        """Update the requested CPU and memory, and the pod count, of the nodes in `sums`."""
         columns = ", ".join(f"{name} = %s" for name in SUM_COLUMNS)
         execute_many(
             f"UPDATE {Node._meta.db_table} SET {columns} WHERE cluster_id = %s AND name = %s",
@@ -114,6 +115,7 @@ class Rows:
         )
 
     def _write_queue(self, ids: RowIds) -> None:
+        """Insert or update the `queued` entries, and delete those of the `unqueued` pods."""
         if self.wipe:
             _restore(ids, QueueEntry, self.queued)
             return
@@ -125,15 +127,19 @@ class Rows:
         upsert(QueueEntry, self.queued)
 
     def _write_queue_with_ids(self, ids: RowIds) -> None:
-        """Treat entries like objects. That costs each step several queries, so it is done only for another app."""
+        """Write the queue entries as objects are written: they keep their IDs, and deleting one runs `on_delete`.
+
+        That costs each step several queries, so it is done only if another app depends on the entries.
+        """
         ids.expect_rows(self.queued)
         for pods in chunks([*self.unqueued, *(entry.pod for entry in self.queued)]):
-            ids.delete_rows(_owned(QueueEntry, self.cluster_id).filter(pod__in=pods))
+            ids.delete_rows(_select_cluster_rows(QueueEntry, self.cluster_id).filter(pod__in=pods))
         _restore(ids, QueueEntry, self.queued)
 
     def _write_profiles(self, ids: RowIds) -> None:
+        """Replace the stored profiles with `profiles`, unless that is None. A profile keeps its ID."""
         if self.profiles is not None:
-            ids.delete_rows(_owned(Profile, self.cluster_id))
+            ids.delete_rows(_select_cluster_rows(Profile, self.cluster_id))
             _restore(ids, Profile, self.profiles)
 
 
@@ -147,7 +153,7 @@ def _restore(ids: RowIds, table: type[models.Model], rows: Sequence[models.Model
     insert(table, [row for row in absent if row.pk is None])
 
 
-def _owned(table: type[models.Model], cluster_id: int) -> models.QuerySet[Any]:
+def _select_cluster_rows(table: type[models.Model], cluster_id: int) -> models.QuerySet[Any]:
     return table._base_manager.filter(cluster_id=cluster_id)
 
 
@@ -177,10 +183,16 @@ def load_manifests(cluster_id: int, keys: Iterable[ObjectKey]) -> dict[ObjectKey
 
 
 def select_row(cluster_id: int, key: ObjectKey) -> models.QuerySet[Any]:
+    """Return a queryset with the object's row, which is empty if it has none."""
     return select_rows(cluster_id, *key[:2]).filter(name=key[2])
 
 
 def select_rows(cluster_id: int, kind: str, namespace: str) -> models.QuerySet[Any]:
+    """Return an unordered queryset of the cluster's objects of a kind in a namespace. For nodes, that is ignored."""
     table = table_of(kind)
     where = {} if table is Node else {"namespace": namespace}
-    return _owned(table, cluster_id).filter(**where, **({"kind": kind} if table is KubeObject else {})).order_by()
+    return (
+        _select_cluster_rows(table, cluster_id)
+        .filter(**where, **({"kind": kind} if table is KubeObject else {}))
+        .order_by()
+    )

@@ -25,10 +25,10 @@ def prepare_undo_rows(
     """
     before, after = store.lineage(cluster_id, head), store.lineage(cluster_id, to_seq)
     apart = [*subtract_ranges(before, after), *subtract_ranges(after, before)]
-    if _length(apart) > _length(after):
+    if _count_events(apart) > _count_events(after):
         return build_all_rows(cluster_id, simulation, to_seq, later)
-    touched = Changes.of(chain(_events(cluster_id, apart), later))
-    keys = _keys(touched)
+    touched = Changes.of(chain(_iterate_events(cluster_id, apart), later))
+    keys = _collect_keys(touched)
     past = read_object_events(cluster_id, keys, after, touched.configuration is not None)
     changes = Changes.of(chain(past, later))
     for key in touched.pods:
@@ -53,16 +53,17 @@ def subtract_ranges(these: Sequence[EventRange], those: Sequence[EventRange]) ->
             yield EventRange(after, stretch.last)
 
 
-def _length(stretches: Iterable[EventRange]) -> int:
+def _count_events(stretches: Iterable[EventRange]) -> int:
     return sum(stretch.last - stretch.after for stretch in stretches)
 
 
-def _events(cluster_id: int, stretches: Iterable[EventRange]) -> Iterator[Event]:
+def _iterate_events(cluster_id: int, stretches: Iterable[EventRange]) -> Iterator[Event]:
     for stretch in stretches:
         yield from store.events_between(cluster_id, stretch.after, stretch.last)
 
 
-def _keys(touched: Changes) -> set[ObjectKey]:
+def _collect_keys(touched: Changes) -> set[ObjectKey]:
+    """Return the keys of all objects that the changes add, update, patch, delete, or move between queues."""
     pods: set[ObjectKey] = {("Pod", *key) for key in chain(touched.pods, touched.patches)}
     return pods | touched.objects.keys() | touched.deleted | touched.merges.keys()
 
