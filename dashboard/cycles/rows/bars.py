@@ -1,4 +1,4 @@
-"""A node's pods to scale. static/js/rows/pod-bar.js draws them."""
+"""Builds the two bars that show a node's pods to scale. static/js/rows/pod-bar.js draws them."""
 
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
@@ -16,11 +16,12 @@ Resources = tuple[str, str]
 
 
 def pair_resources(thick: str = CPU) -> Resources:
+    """Return the resources of the two bars: `thick`, and then memory if that is cpu, or else cpu."""
     return thick, MEMORY if thick == CPU else CPU
 
 
 def pair_requested(pod: PodInfo) -> Resources:
-    """Make the thick bar a device that the pod requests, or else cpu."""
+    """Return the resources of the two bars for a pod: the first device that it requests and cpu, or cpu and memory."""
     devices = (name for name, amount in pod.requested if amount and is_extended_resource(name))
     return pair_resources(next(devices, CPU))
 
@@ -32,7 +33,7 @@ def build_pod_bar(
     states: Mapping[str, PodState] | None = None,
     scale: list[int] | None = None,
 ) -> PodBar:
-    """Return the bar of a node. The order does not depend on how the state came about.
+    """Return the bar of a node, with its pods sorted by their first resource, largest first and nominated ones last.
 
     `states` marks pods by key. Bars that stand together share a `scale`, from dashboard/cycles/rows/scale.py.
     """
@@ -44,6 +45,7 @@ def build_pod_bar(
 
 
 def assemble_bar(node: NodeInfo, pods: list[BarPod], resources: Resources, scale: list[int] | None) -> PodBar:
+    """Return a node's bar with these pods, in the order given. Nominated pods do not count towards its usage."""
     offered = node_allocatable(node.node) if node.node else {}
     allocatable = [offered.get(resource, 0) for resource in resources]
     usage = []
@@ -71,11 +73,13 @@ def describe_oversize(resources: Resources, allocatable: Sequence[int], scale: S
 
 
 def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 0) -> BarPod:
+    """Return a pod's entry in a bar, which the caller may change. `style` selects its colour."""
     return _describe_pod(pod, tuple(resources), style).copy()
 
 
 @lru_cache(maxsize=4096)  # the 60 bars of the page Nodes with 50 pods each, and the rows of a few boards
 def _describe_pod(pod: PodInfo, resources: tuple[str, ...], style: int) -> BarPod:
+    """Return a pod's entry in a bar. It is cached and shared, so do not modify it."""
     amounts = [get_request(pod, resource) for resource in resources]
     return {
         "key": pod.key,
@@ -94,16 +98,18 @@ def measure_free(bar: PodBar) -> list[int]:
 
 
 def list_free(bar: PodBar, resources: Resources) -> list[str]:
-    """Return what is left of each resource. Bars that share a scale share the units."""
+    """Return what is left of each resource as text. Bars that share a scale share the units."""
     amounts = zip(resources, measure_free(bar), bar.get("scale", bar["allocatable"]), strict=True)
     return [format_free_in_column(resource, free, largest).replace("-", "−") for resource, free, largest in amounts]
 
 
 def get_request(pod: PodInfo, resource: str) -> int:
+    """Return how much of a resource the pod requests. That is 1 for `pods`, and 0 if it requests none."""
     return 1 if resource == PODS else dict(pod.requested).get(resource, 0)
 
 
 @lru_cache(maxsize=1024)
 def describe_amount(resource: str, amount: int) -> str:
+    """Return an amount with its resource, such as "8Gi memory" or "1 pod"."""
     noun = "pod" if (resource, amount) == (PODS, 1) else shorten_key(resource)
     return f"{format_resource(resource, amount)} {noun}"

@@ -23,6 +23,10 @@ class Subject(NamedTuple):
 
 
 def describe_changes(before: Objects, after: Objects) -> dict[Subject, str]:
+    """Return a text for each node, subset, workload or group of pending pods that differs between two moments.
+
+    `before` and `after` have the same keys, and None for an object that does not exist.
+    """
     phrases = defaultdict[Subject, list[str]](list)
     pods = defaultdict[tuple[Subject, str], list[str]](list)
     for key, old in before.items():
@@ -43,7 +47,7 @@ def describe_changes(before: Objects, after: Objects) -> dict[Subject, str]:
 
 
 def find_deleted_pods(before: Objects, after: Objects) -> dict[str, list[Pod]]:
-    """Return by node the pods that gave back their room by being deleted, where nothing else has changed."""
+    """Return the deleted pods that had not finished, by node, for the nodes on which nothing else has changed."""
     deleted = defaultdict[str, list[Pod]](list)
     others = {}
     for key, old in before.items():
@@ -56,11 +60,16 @@ def find_deleted_pods(before: Objects, after: Objects) -> dict[str, list[Pod]]:
 
 
 def _find_subset(member: KubernetesObject) -> Subject | None:
+    """Return the subset that the object's label names, or None."""
     subset = member.labels.get(SUBSET_LABEL)
     return Subject("Subset", subset) if subset else None
 
 
 def _find_pod_subject(pod: Pod) -> Subject:
+    """Return the subject under which to list a pod's change: its node, else its subset or owner, else "Pending pods".
+
+    Only a pod with a controller is listed under a subset.
+    """
     if pod.node_name:
         return Subject("Node", pod.node_name)
     owner = get_owner_key(pod)
@@ -70,6 +79,10 @@ def _find_pod_subject(pod: Pod) -> Subject:
 
 
 def _compare_pods(old: object, new: object) -> Iterator[tuple[Pod, str]]:
+    """Yield (pod, phrase) for what happened to a pod, such as "created", "bound" or "gone". None is an absent pod.
+
+    A pod that no longer has its old node was recreated, so it is both gone and created.
+    """
     if isinstance(old, Pod) and isinstance(new, Pod) and old.node_name in ("", new.node_name):
         if verb := _name_pod_update(old, new):
             yield new, verb
@@ -81,6 +94,7 @@ def _compare_pods(old: object, new: object) -> Iterator[tuple[Pod, str]]:
 
 
 def _name_pod_update(old: Pod, new: Pod) -> str:
+    """Return a phrase for a pod's most important change, such as "bound" or "now Ready", or "" if none is shown."""
     if old.node_name != new.node_name:
         return "bound"
     if new.is_finished and not old.is_finished:
@@ -95,6 +109,7 @@ def _name_pod_update(old: Pod, new: Pod) -> str:
 
 
 def _compare_nodes(old: object, new: object) -> Iterator[str]:
+    """Yield a phrase for each change of a node: added, removed, or its flags, taints, labels or resources."""
     if not isinstance(old, Node) or not isinstance(new, Node):
         yield "added" if new else "removed"
         return
@@ -110,6 +125,7 @@ def _compare_nodes(old: object, new: object) -> Iterator[str]:
 
 
 def _compare_workloads(old: object, new: object) -> Iterator[str]:
+    """Yield a phrase if a workload was created, deleted, scaled or updated. An object without replicas has none."""
     specs = [getattr(workload, "spec", None) for workload in (old, new)]
     was, now = (getattr(spec, "replicas", None) for spec in specs)
     if was is None and now is None:

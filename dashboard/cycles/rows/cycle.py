@@ -45,12 +45,15 @@ _DOCKED_ROWS = 4  # the board's dock has room for no more
 def build_cycle_rows(
     attempt: Attempt, styles: OwnerStyles, query: RowQuery | None = None, unrecorded: str = NOT_RECORDED
 ) -> RowsView:
-    """`unrecorded` says why the cycle has no tasks, in case it has none."""
+    """Return the view of a cycle: a row for each selected node, with the verdicts, scores and preemption so far.
+
+    `query` selects the rows of a large cluster. `unrecorded` is the note to show if the cycle's tasks are not known.
+    """
     cycle, query, resources = attempt.cycle, query or RowQuery(), choose_resources(attempt)
     nodes = cycle.snapshot.infos
     selection = select_rows(nodes, query, partial(_select_leading, attempt, query))
     scale = compute_scale(cycle.snapshot.columns[("allocatable", resource)] for resource in resources)
-    start_row = cache(partial(_start_row, attempt, resources, styles, scale))
+    start_row = cache(partial(_build_base_row, attempt, resources, styles, scale))
     build_row = partial(_build_row, attempt, resources, start_row)
     view = assemble_view(nodes, selection, query, resources, cycle.profile.behavior, build_row, cycle.settings, styles)
     rows = view["nodes"] + [row for group in view["groups"] for row in group["nodes"]]
@@ -80,7 +83,11 @@ def build_cycle_rows(
 
 
 def _list_nearest(attempt: Attempt, *, is_grouped: bool) -> list[int]:
-    """Return the nodes that fill the board's dock after the feasible ones. Grouped rows may lead with them already."""
+    """Return the indexes of the nodes nearest to fitting, to fill the dock's rows after the feasible nodes.
+
+    There are none in a small cluster or without verdicts, or if no node is feasible and the rows are grouped, because
+    those may lead with them already.
+    """
     cycle = attempt.cycle
     room = _DOCKED_ROWS - len(cycle.feasible)
     if len(cycle.snapshot) <= MAX_SMALL_NODES or room <= 0 or not has_verdicts(attempt):
@@ -92,11 +99,13 @@ def _list_nearest(attempt: Attempt, *, is_grouped: bool) -> list[int]:
 
 
 def _get_chosen_node(attempt: Attempt) -> str:
+    """Return the name of the node that the cycle selected, or "" if there is none or Select is not shown yet."""
     decision = attempt.record.decision
     return decision.node if decision and attempt.shows("Select") else get_winner(attempt)
 
 
 def _describe_error(attempt: Attempt) -> str:
+    """Return the text that says why the cycle's results are missing or may be wrong, or "" if nothing is amiss."""
     if attempt.lost:
         return f"This cycle can no longer be recomputed: {attempt.lost}"
     if attempt.errors:
@@ -109,6 +118,7 @@ def _describe_error(attempt: Attempt) -> str:
 
 
 def _explain_missing_scores(attempt: Attempt) -> str:
+    """Return a note such as "not scored: only one feasible node", or "" unless the cycle skipped scoring."""
     is_whole = attempt.record.number or attempt.record.decision  # not a preview of the filters alone
     if is_whole and has_verdicts(attempt) and attempt.trace.scoring_bypassed:
         return f"not scored: {attempt.trace.explain_skipped_scoring()}"
@@ -116,6 +126,10 @@ def _explain_missing_scores(attempt: Attempt) -> str:
 
 
 def _select_leading(attempt: Attempt, query: RowQuery) -> Selection:
+    """Select the rows of a large cluster: the best feasible nodes or the nearest to fitting, and groups for the rest.
+
+    The chosen node is added, unless `query` names nodes. Without verdicts, the first nodes by zone lead.
+    """
     snapshot = attempt.cycle.snapshot
     if not has_verdicts(attempt):
         return select_first(sort_by_zone(snapshot.infos))
@@ -128,6 +142,10 @@ def _select_leading(attempt: Attempt, query: RowQuery) -> Selection:
 
 
 def _select_feasible(attempt: Attempt, query: RowQuery) -> Selection:
+    """Select the first few feasible nodes, best first once they have totals, and put the others in one group.
+
+    The nodes in `query.names` come before all others.
+    """
     cycle, scores = attempt.cycle, build_score_matrix(attempt)
     is_ranked = scores.totals is not None
     order = (cycle.feasible[row_order(scores)] if is_ranked else cycle.feasible).tolist()
@@ -141,6 +159,7 @@ def _select_feasible(attempt: Attempt, query: RowQuery) -> Selection:
 
 
 def _select_nearest(attempt: Attempt) -> Selection:
+    """Select the rows for a pod that fits nowhere: the best preemption candidates, or else the nearest to fitting."""
     snapshot, record = attempt.cycle.snapshot, find_preemption(attempt)
     if record is None or not record.candidates:
         order = measure_distances(attempt.cycle).order(np.arange(len(snapshot)))
@@ -150,7 +169,10 @@ def _select_nearest(attempt: Attempt) -> Selection:
     return Selection(count(len(rows), "candidate"), rows[:LEADING_ROWS], [rest])
 
 
-def _start_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, scale: list[int], index: int) -> NodeRow:
+def _build_base_row(
+    attempt: Attempt, resources: Resources, styles: OwnerStyles, scale: list[int], index: int
+) -> NodeRow:
+    """Return the row of the node at `index` without a verdict. Its bar marks nominated pods and preemption victims."""
     cycle, record = attempt.cycle, find_preemption(attempt)
     node = cycle.snapshot.infos[index]
     nominated = list_nominated_infos(cycle, node.name)
@@ -163,6 +185,7 @@ def _start_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, scal
 
 
 def _build_row(attempt: Attempt, resources: Resources, start_row: Callable[[int], NodeRow], index: int) -> NodeRow:
+    """Return a copy of `start_row(index)` with the node's verdict, place among the feasible and victims, if known."""
     cycle, record, row = attempt.cycle, find_preemption(attempt), start_row(index).copy()
     if has_verdicts(attempt):
         places = np.flatnonzero(cycle.feasible == index).tolist()

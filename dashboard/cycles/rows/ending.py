@@ -1,4 +1,4 @@
-"""Decides whether the board is at rest, and whether it may then go back to its last cycle."""
+"""Decides whether the board is at rest, and whether its last cycle was the last change to the rows."""
 
 from dashboard.cycles.schemas import RowsView
 from scheduler import store
@@ -11,7 +11,10 @@ from scheduler.services.writing.edit_marks import load_edit_marks
 
 
 def is_at_rest(cluster_id: int, state: Simulation, step_rows: RowsView | None) -> bool:
-    """Return whether no run is under way: it has ended, or no step has followed the start or the latest edit."""
+    """Return whether no run is under way: it has ended, or no step has followed the start or the latest edit.
+
+    `step_rows` is the result of `load_changed_rows` for this state.
+    """
     if state.open_cycle is not None:
         return False
     if step_rows is not None:
@@ -35,6 +38,10 @@ def ends_with_cycle(cluster_id: int, state: Simulation, finished_seq: int | None
 
 
 def _may_change_row(event: Event) -> bool:
+    """Return whether the event may change a node's row, by adding, changing or deleting a node or a pod.
+
+    A new pod without a node does not, nor does a scheduler's report, or a status patch that does not finish the pod.
+    """
     change = event.happening
     if not isinstance(change, ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted):
         return False

@@ -1,4 +1,4 @@
-"""The frame of a run's first cycle: its rows and score columns before they have any result."""
+"""A run's first cycle before it begins: its rows and score columns, without any result."""
 
 from dashboard.common.colours import OwnerStyles
 from dashboard.cycles.presenters.map_reduce import build_map_reduce
@@ -13,7 +13,10 @@ FRAME_PHASE = "PreScore"  # it decides which plugins have a column
 
 
 def build_next_cycle(state: Simulation, styles: OwnerStyles) -> NextCycle | None:
-    """Return the frame for the pod at the head of the queue, or None if no pod can be popped."""
+    """Return the pod at the head of the queue, with rows and score columns that have no results yet.
+
+    Return None if no pod can be popped.
+    """
     head = state.queue.head()
     if head is None:
         return None
@@ -32,5 +35,5 @@ def build_next_cycle(state: Simulation, styles: OwnerStyles) -> NextCycle | None
 
 
 def build_empty_scores(attempt: Attempt) -> MapReduceView | None:
-    """Return the columns of an attempt at `FRAME_PHASE`, or None if it will score no node."""
+    """Return the score columns, without scores, of an attempt at `FRAME_PHASE`, or None if it will score no node."""
     return build_map_reduce(attempt, every_column=True, places=[])

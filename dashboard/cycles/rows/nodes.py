@@ -32,36 +32,40 @@ _label_keys: LRUCache[int, tuple[Pod, list[str]]] = LRUCache(4)
 
 @dataclass(frozen=True, slots=True)
 class RowQuery:
-    """What a user asks of a large cluster: other leading rows by `search` or `names`, and `limit` rows of a `group`."""
+    """Which rows a user asks for in a large cluster."""
 
-    search: str = ""
-    names: Sequence[str] = ()
-    group: str = ""
-    limit: int = MAX_UNGROUPED
+    search: str = ""  # part of a node's name
+    names: Sequence[str] = ()  # the feasible nodes to list first
+    group: str = ""  # the key of the group that is opened
+    limit: int = MAX_UNGROUPED  # on the rows of that group
 
 
 class Group(NamedTuple):
-    """`rows` are indexes of nodes, in the order in which to list them."""
+    """Nodes of a large cluster that share one line until it is opened."""
 
     key: str
     state: Literal["passed", "rejected", "unexamined", ""]
-    rows: Sequence[int]
+    rows: Sequence[int]  # the nodes' indexes, in the order in which to list them
     text: str
     note: str = ""
 
 
 class Selection(NamedTuple):
+    """The nodes that get a row each, and the groups of the others."""
+
     title: str
-    rows: Sequence[int]
+    rows: Sequence[int]  # the nodes' indexes
     groups: Sequence[Group] = ()
 
 
 def sort_by_zone(nodes: Sequence[NodeInfo]) -> list[int]:
+    """Return the nodes' indexes, sorted by zone and then by name. Nodes without a zone come last."""
     zones = [get_zone(info.node) if info.node else "" for info in nodes]
     return sorted(range(len(nodes)), key=lambda row: (not zones[row], zones[row], rank_name(nodes[row].name)))
 
 
 def select_first(order: Sequence[int], size: int = LEADING_ROWS) -> Selection:
+    """Select the first `size` of the node indexes in `order`, and put the others in one group."""
     rest = order[size:]
     group = Group("rest", "", rest, "more node" if len(rest) == 1 else "more nodes")
     return Selection(f"{size} of {count(len(order), 'node')}", order[:size], [group])
@@ -74,7 +78,7 @@ def describe_nodes(number: int, zones: set[str]) -> str:
 
 
 def select_rows(nodes: Sequence[NodeInfo], query: RowQuery, select_leading: Callable[[], Selection]) -> Selection:
-    """Choose every node of a small cluster, and else those that `query` or `select_leading` asks for."""
+    """Select every node of a small cluster. In a large one, select by `query.search`, or else call `select_leading`."""
     if len(nodes) <= MAX_UNGROUPED:
         zones = {get_zone(info.node) if info.node else "" for info in nodes}
         return Selection(describe_nodes(len(nodes), zones), sort_by_zone(nodes))
@@ -122,6 +126,7 @@ def assemble_view(
 
 
 def _present_group(group: Group, query: RowQuery, build_row: Callable[[int], NodeRow]) -> RowGroup:
+    """Return a group's line. It has rows, up to `query.limit`, only if `query` opens this group."""
     listed = group.rows[: query.limit] if group.key == query.group else ()
     return {
         "key": group.key,
@@ -134,7 +139,7 @@ def _present_group(group: Group, query: RowQuery, build_row: Callable[[int], Nod
 
 
 def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_classic: bool = False) -> NodeRow:
-    """Return the start of a row, with the labels that matter to `pod`."""
+    """Return a node's row without a verdict: name, zone, flags, taints, bar, and the labels that matter to `pod`."""
     node = info.node or Node()
     return {
         "name": info.name,
@@ -147,22 +152,26 @@ def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_clas
 
 
 def _is_avoided(node: Node, pod: Pod) -> bool:
+    """Return whether the node's preferAvoidPods annotation names the pod's controller."""
     owner = get_controller(pod)
     return owner is not None and (owner.kind, owner.uid) in list_avoided_controllers(node)
 
 
 def list_label_keys(pod: Pod) -> list[str]:
-    """Return the keys of the node labels that a pod's rules read."""
+    """Return the keys of the node labels that a pod's rules read, other than the hostname."""
     return [key for key in list_node_labels(read_pod_rules(pod)) if key != _HOSTNAME]
 
 
 def _recall_label_keys(pod: Pod) -> list[str]:
-    """Each row of a cycle asks for the same pod."""
+    """Return `list_label_keys(pod)` from a cache, because each row of a cycle asks for the same pod."""
     return _label_keys.get_or_create(id(pod), lambda: (pod, list_label_keys(pod)))[1]
 
 
 def _choose_facts(node: Node, keys: Sequence[str]) -> list[str]:
-    """The labels with `keys` come first, and take the room of the size."""
+    """Return the short texts that describe a node: its labels with these `keys`, and then some of `list_facts`.
+
+    The node's size is left out to make room, if there is a key other than a zone's.
+    """
     labels = format_labels(node, keys)
     has_keys = any(shorten_key(key) != "zone" for key in keys)
     facts = list_facts(node, omit=("type", "pool", "size") if has_keys else ("type", "pool"))
@@ -170,7 +179,7 @@ def _choose_facts(node: Node, keys: Sequence[str]) -> list[str]:
 
 
 def format_labels(node: Node, keys: Sequence[str]) -> list[str]:
-    """Return those of these labels that the node has, other than its zone."""
+    """Return a short text for each of these labels that the node has, except for one that repeats its zone."""
     labels = node.labels
     present = [key for key in keys if key in labels]
     return [
@@ -179,4 +188,5 @@ def format_labels(node: Node, keys: Sequence[str]) -> list[str]:
 
 
 def _format_label(key: str, labels: Mapping[str, str]) -> str:
+    """Return `key=value` with the key shortened, or only that key if the value is empty or `true`."""
     return shorten_key(key) if labels[key] in ("", "true") else f"{shorten_key(key)}={labels[key]}"

@@ -29,7 +29,10 @@ _AGE_UNITS_US = (3600 * SECOND_US, 60 * SECOND_US, SECOND_US, 1000, 1)
 
 
 def find_preemption(attempt: Attempt) -> Preemption | None:
-    """Return the record of PostFilter. What a real scheduler tried is not known."""
+    """Return the record of the cycle's preemption attempt, or None if it made none or its end is not shown yet.
+
+    It is also None for a real scheduler's cycle, because what that tried is not known.
+    """
     result = attempt.cycle.post_filter_result
     if result is None or attempt.record.observation or not attempt.shows("Bind") or not has_verdicts(attempt):
         return None
@@ -45,6 +48,7 @@ def rank_nodes(record: Preemption) -> list[str]:
 
 
 def present_preemption(attempt: Attempt, record: Preemption) -> RowsPreemption:
+    """Return the summary of a preemption: how many nodes could make room, and the rules that chose among them."""
     summary = f"{count(len(record.candidates), 'node')} could make room" if record.candidates else "it helps on no node"
     if untried := len(record.potential) - len(record.candidates) - len(record.rejected):
         summary += f"; {untried:,} not tried"
@@ -62,6 +66,7 @@ def present_preemption(attempt: Attempt, record: Preemption) -> RowsPreemption:
 
 
 def _present_rule(attempt: Attempt, record: Preemption, index: int) -> PreemptionRule:
+    """Return the result of the ranking rule at `index`: the best value against the others, and how many remain."""
     comparison = record.comparisons[index]
     best = _format_measure(attempt, record, index, comparison.kept[0])
     beaten = sorted(comparison.values.keys() - set(comparison.kept))
@@ -77,6 +82,7 @@ def _present_rule(attempt: Attempt, record: Preemption, index: int) -> Preemptio
 
 
 def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str) -> str:
+    """Format a candidate node's value for the ranking rule at `index`, such as a priority or a start time."""
     value, victims = record.comparisons[index].values[node], record.candidates[node].pods
     if value is None:
         return "not started"
@@ -90,7 +96,10 @@ def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str)
 
 
 def _format_start(attempt: Attempt, record: Preemption, started_us: int) -> str:
-    """Give the age in the largest unit that tells the latest of the compared starts from the others."""
+    """Return how long before the cycle a victim started, such as "5m ago".
+
+    It is more exact if that is needed to tell the two latest of the compared starts apart.
+    """
     popped_us = attempt.record.popped_us
     starts_us = {at_us for at_us in record.comparisons[_START].values.values() if at_us is not None}
     rivals_us = [max(0, popped_us - at_us) for at_us in sorted(starts_us)[-2:]]
@@ -102,6 +111,7 @@ def _format_start(attempt: Attempt, record: Preemption, started_us: int) -> str:
 
 
 def _format_exact_age(age_us: int) -> str:
+    """Format a duration without rounding, such as "1d2h0.5s". Units with a zero are left out."""
     minutes, rest_us = divmod(age_us, 60 * SECOND_US)
     hours, minutes = divmod(minutes, 60)
     days, hours = divmod(hours, 24)
@@ -110,6 +120,7 @@ def _format_exact_age(age_us: int) -> str:
 
 
 def _describe_starts(attempt: Attempt, record: Preemption, victims: Iterable[PodInfo]) -> str:
+    """Return a text that says for each victim how long ago it started, or that it has not."""
     starts = {pod.key: start_us(pod) for pod in victims}
     return ", ".join(
         f"{key} not started" if at_us == NOW else f"{key} started {_format_start(attempt, record, at_us)}"
@@ -118,6 +129,10 @@ def _describe_starts(attempt: Attempt, record: Preemption, victims: Iterable[Pod
 
 
 def present_victims(attempt: Attempt, record: Preemption, node: str, resource: str) -> RowPreemption:
+    """Return a node's preemption victims, remarks such as how much of `resource` they free, and its value by rule.
+
+    For a node that is no candidate, the text says why instead.
+    """
     if node not in record.candidates:
         return {"victims": [], "text": _explain_no_victims(attempt, record, node), "measures": []}
     victims = record.candidates[node].pods
@@ -143,6 +158,7 @@ def present_victims(attempt: Attempt, record: Preemption, node: str, resource: s
 
 
 def _explain_no_victims(attempt: Attempt, record: Preemption, node: str) -> str:
+    """Return why a node is no candidate for preemption, or "" if the pod may not preempt at all."""
     if record.ineligible:
         return ""
     status = record.rejected.get(node)

@@ -25,7 +25,10 @@ def build_reported_rows(
     start_row: Callable[[int], NodeRow],
     styles: OwnerStyles | None = None,
 ) -> ReportedRows:
-    """`start_row` gives the name, labels and pods of the node at an index."""
+    """Return the verdicts, scores and rows that the user's own scheduler has reported for a finished cycle.
+
+    `start_row` gives the name, labels and pods of the node at an index.
+    """
     snapshot, decision, observation = attempt.cycle.snapshot, attempt.record.decision, attempt.record.observation
     assert decision is not None
     assert observation is not None
@@ -33,6 +36,7 @@ def build_reported_rows(
     places = {node: place for place, node in enumerate(ranked)}
 
     def build_row(index: int) -> NodeRow:
+        """Return the row of the node at `index`, with its reported verdict, and its rank as `place` if it has one."""
         row = start_row(index).copy()
         row["verdict"] = _present_verdict(results, row["name"])
         if row["name"] in places:
@@ -63,6 +67,7 @@ def build_reported_rows(
 
 
 def _present_verdict(results: Results, node: str) -> Verdict:
+    """Return a node's reported verdict. A node that the report does not mention counts as unexamined."""
     if node not in results.verdicts:
         return {"state": "unexamined", "text": _UNREPORTED, "filter": "", "is_short": False}
     if rejection := results.verdicts[node]:
@@ -71,6 +76,10 @@ def _present_verdict(results: Results, node: str) -> Verdict:
 
 
 def _select_leading(results: Results, row_of: Mapping[str, int], chosen: str) -> Selection:
+    """Select the rows of a large cluster: the best reported nodes and the `chosen` one, and groups for the rest.
+
+    If no node passed, the first rejected ones lead. `row_of` has each node's index by name.
+    """
     unscored = [node for node, rejection in results.verdicts.items() if not rejection and node not in results.totals]
     passed = results.rank_nodes(chosen) + unscored
     leading = (passed or list(results.verdicts))[:LEADING_ROWS]
@@ -91,6 +100,7 @@ def _select_leading(results: Results, row_of: Mapping[str, int], chosen: str) ->
 
 
 def _group_rejected(results: Results, row_of: Mapping[str, int]) -> list[Group]:
+    """Group the rejected nodes by their reported reason, the largest group first and the rarest reasons together."""
     by_reason: dict[str, list[int]] = {}
     for node, rejection in results.verdicts.items():
         if rejection:
@@ -100,7 +110,7 @@ def _group_rejected(results: Results, row_of: Mapping[str, int]) -> list[Group]:
 
 
 def _sample_nodes(results: Results, ranked: list[str]) -> set[str]:
-    """Return the nodes from which the page tells what decided, and whether a total is missing.
+    """Return the nodes whose scores the page needs to say what decided, and whether a total is missing.
 
     Those are the best two, the last, and for each column the best one that differs from the first.
     """
@@ -111,6 +121,7 @@ def _sample_nodes(results: Results, ranked: list[str]) -> set[str]:
 
 
 def _present_scores(results: Results, nodes: list[str]) -> ReportedScores:
+    """Return the reported raw and final scores of these nodes by plugin, their totals, and the colours' range."""
     raw = {name: results.raw.get(name) or column for name, column in results.columns.items()}
     distinct = (set(column.values()) for column in results.columns.values())
     coloured = {0, 1}.union(*(scores for scores in distinct if len(scores) > 1))

@@ -6,7 +6,10 @@ from dashboard.cycles.presenters.scores import ScoreMatrix
 
 
 def list_differing_places(scores: ScoreMatrix) -> list[int]:
-    """Return, for each column, two scored nodes that differ in it, and two that do so among those tied for the lead."""
+    """Return the sorted indexes of a few feasible nodes that are enough to show which score columns vary.
+
+    For each column, those are two nodes that differ in it, and two that do so among those tied for the lead.
+    """
     groups = [np.arange(len(scores.names))]
     if scores.totals is not None:
         groups.append(np.flatnonzero(scores.totals == scores.totals.max()))

@@ -7,7 +7,7 @@ PodState = Literal["", "terminating", "nominated", "candidate", "victim", "delet
 
 class BarPod(TypedDict):
     key: str
-    owner: str  # namespace/name of its controller, or else its `app` label
+    owner: str  # namespace/name of its controller, or else of its `app` label or of itself
     colour: int  # that of its workload or subset in the run, 1 to 7 as `--own-N`, or 0 for grey
     priority: int
     amounts: list[int]  # requested, for each resource of the bar
@@ -36,7 +36,7 @@ class Verdict(TypedDict):
     state: Literal["passed", "rejected", "unexamined"]
     text: str
     filter: str  # the first that rejected the node, as its version names it
-    is_short: bool  # of a resource
+    is_short: bool  # whether the node lacks a resource
     note: NotRequired[str]  # why it was not examined
     message: NotRequired[str]  # the filter's own
 

@@ -50,7 +50,10 @@ _LEADING_ROWS = 8
 def load_step_rows(
     cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
 ) -> RowsView | None:
-    """Return the rows at event `seq`, or None if the last step belongs to `cycle`, the latest one."""
+    """Return the nodes' rows at event `seq`, with what the last step changed and any `ends_with_cycle`.
+
+    Return None if that step belongs to `cycle`, the latest one. With None for `cycle`, there are always rows.
+    """
     view = load_changed_rows(cluster, seq, cycle, query)
     if view is None or cycle is None:
         return view
@@ -59,7 +62,10 @@ def load_step_rows(
 
 
 def mark_ending(view: RowsView | None, cluster_id: int, state: Simulation, cycle: CycleView | None) -> RowsView | None:
-    """Add `ends_with_cycle`, which `state.json` has and no page reads."""
+    """Return the view, with `ends_with_cycle` added if the run has ended and no row has changed since `cycle`.
+
+    No page reads that key, but `state.json` has it.
+    """
     if view and cycle and ends_with_cycle(cluster_id, state, cycle["finished_seq"]):
         return {**view, "ends_with_cycle": True}
     return view
@@ -68,7 +74,11 @@ def mark_ending(view: RowsView | None, cluster_id: int, state: Simulation, cycle
 def load_changed_rows(
     cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
 ) -> RowsView | None:
-    """Do `load_step_rows` without `mark_ending`."""
+    """Return the nodes' rows at event `seq`, with what the last step changed.
+
+    Return None if that step belongs to `cycle`, the latest one. With None for `cycle`, there are always rows, and they
+    may have a `next_cycle`.
+    """
     if cycle and seq in (cycle["popped_seq"], cycle["finished_seq"]):
         return None
     before: Objects | None = None
@@ -94,7 +104,11 @@ def load_changed_rows(
 
 
 def _add_next_cycle(view: RowsView, cluster: Cluster, state: Simulation) -> None:
-    """The frame has no column for what a step did to a node, and a mirror's next cycle is not Podium's to tell."""
+    """Add `next_cycle`, the coming cycle without results, to the view if no cycle of this run has started yet.
+
+    It is left out if the rows are grouped or empty, if the step changed a node, for which it has no column, and in a
+    mirror, whose next cycle is the real scheduler's.
+    """
     if view["is_grouped"] or view["changed_nodes"] or not view["nodes"]:
         return
     if hasattr(cluster, "mirror") or count_started_cycles(cluster.pk, state.seq):
@@ -104,7 +118,7 @@ def _add_next_cycle(view: RowsView, cluster: Cluster, state: Simulation) -> None
 
 
 def load_question_rows(cluster: Cluster, seq: int, query: RowQuery | None = None) -> RowsView | None:
-    """Return the nodes with the pod that the next step pops, but no result. Return None if it pops none."""
+    """Return the nodes' rows with the pod that the next step pops, but no result. Return None if it pops none."""
     key = find_next_pod(cluster, seq)
     if key is None:
         return None
@@ -121,6 +135,7 @@ def load_question_rows(cluster: Cluster, seq: int, query: RowQuery | None = None
 
 
 def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
+    """Return the key of the object of each event that adds, updates, patches or deletes one. Keys may repeat."""
     keys = []
     for event in events:
         if isinstance(event.happening, ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted):
@@ -136,7 +151,10 @@ def _build_view(
     query: RowQuery,
     next_pod: PodInfo | None = None,
 ) -> RowsView:
-    """The rows have the labels and the resources that matter to `next_pod`."""
+    """Return the rows of the nodes in `state`, with their free room, and a step's `changes` and `deleted` pods.
+
+    With `next_pod`, they have the labels and the resources that matter to that pod.
+    """
     used = usage(state)
     nodes, resources = used.infos, pair_requested(next_pod) if next_pod else pair_resources()
     scale = compute_scale(used.allocatable.get(resource, ()) for resource in resources)
@@ -146,11 +164,13 @@ def _build_view(
     changed = {subject.name: text for subject, text in changes.items() if subject.kind == "Node"}
 
     def select_changed() -> Selection:
+        """Select the first few nodes, those that the step changed before the others, and put the rest in one group."""
         order = [row for _, rows in known.zones for row in rows.tolist()]
         order.sort(key=lambda row: nodes[row].name not in changed)
         return select_first(order, _LEADING_ROWS)
 
     def build_row(index: int) -> NodeRow:
+        """Return the row of the node at `index`, with its free room, its deleted pods and the text of its change."""
         node = nodes[index]
         bar = build_pod_bar(node, resources, styles, scale=scale)
         row = present_node(node, bar, next_pod.pod if next_pod else None, is_classic=is_classic)
@@ -170,6 +190,7 @@ def _build_view(
 
 
 def _list_other_changes(state: Simulation, changes: dict[Subject, str]) -> list[Change]:
+    """Return the changes to things without a row, such as workloads and removed nodes. A long list ends in a count."""
     others = [
         Change(subject=f"{kind} `{name}`" if name else kind, text=text)
         for (kind, name), text in changes.items()

@@ -23,7 +23,7 @@ _MAX_REASONS = 5
 
 
 def has_verdicts(attempt: Attempt) -> bool:
-    """Return whether Filter's results are known."""
+    """Return whether Filter's results can be shown: the cycle has got that far, and its filters could be run."""
     cycle = attempt.cycle
     if not attempt.shows("Filter") or attempt.lost or cycle.unsupported_feature:
         return False
@@ -31,7 +31,10 @@ def has_verdicts(attempt: Attempt) -> bool:
 
 
 def choose_resources(attempt: Attempt) -> Resources:
-    """Make the thick bar the resource most often lacking, else a requested device, else cpu."""
+    """Return the resources of the two bars.
+
+    The thick one is the resource for which most nodes were rejected, else a device that the pod requests, else cpu.
+    """
     lacking = Counter[str]()
     for status, rows in attempt.trace.diagnosis.all_groups() if has_verdicts(attempt) else ():
         lacking.update(dict.fromkeys(_list_lacking(status), len(rows)))
@@ -41,6 +44,7 @@ def choose_resources(attempt: Attempt) -> Resources:
 
 
 def judge_node(attempt: Attempt, row: int, *, is_feasible: bool) -> Verdict:
+    """Return Filter's verdict on the node at `row`: passed, rejected with its first reason, or not examined."""
     if is_feasible:
         return {"state": "passed", "text": "passes", "filter": "", "is_short": False}
     status = attempt.trace.first_failures.get(row)
@@ -58,10 +62,12 @@ def judge_node(attempt: Attempt, row: int, *, is_feasible: bool) -> Verdict:
 
 
 def _list_lacking(status: Status) -> list[str]:
+    """Return the names of the resources that a filter's status reports as insufficient."""
     return [name for reason in status.reasons if (name := decode_reason(reason, status.plugin).resource)]
 
 
 def _list_other_reasons(status: Status) -> list[str]:
+    """Return a short text for each of the status's reasons other than an insufficient resource."""
     reasons = [decode_reason(reason, status.plugin) for reason in status.reasons]
     return [
         summarize_taint(**reason.params) if "key" in reason.params else reason.summary
@@ -71,12 +77,17 @@ def _list_other_reasons(status: Status) -> list[str]:
 
 
 def summarize_status(status: Status) -> str:
+    """Return a rejection in a few words and without amounts, such as "too little cpu and memory"."""
     lacking = [shorten_key(name) for name in _list_lacking(status) if name != PODS]
     shortage = [f"too little {join_words(lacking)}"] if lacking else []
     return "; ".join(shortage + _list_other_reasons(status)) or "rejected"
 
 
 def _describe_rejection(cycle: Cycle, row: int, status: Status, rule: str) -> str:
+    """Return why the node at `row` was rejected, with figures such as the amounts that it lacks.
+
+    `rule` describes the pod's rule that the node breaks. If it is not empty, it stands for the status's reasons.
+    """
     if rule:
         figures = describe_skew(cycle, row) if status.plugin == "PodTopologySpread" else ""
         return f"{rule}: {figures}" if figures else rule
@@ -91,7 +102,7 @@ def _describe_rejection(cycle: Cycle, row: int, status: Status, rule: str) -> st
 
 
 def _measure_shortage(cycle: Cycle, resource: str) -> Int64Array:
-    """Return how much each node lacks, with the room that Filter keeps for nominated pods."""
+    """Return how much of a resource each node lacks for the pod, counting nominated pods. Spare room is negative."""
     snapshot = cycle.snapshot
     free = snapshot.columns[("allocatable", resource)] - snapshot.columns[("requested", resource)]
     for name in cycle.nominated.keys() & snapshot.row_of.keys():
@@ -109,7 +120,7 @@ def group_rejected(attempt: Attempt) -> list[Group]:
 
 
 def fold_reasons(groups: list[Group]) -> list[Group]:
-    """Return the largest groups of rejected nodes, and then one for all the others, which may be empty."""
+    """Return the largest groups of rejected nodes, largest first, and then one for all others, which may be empty."""
     groups = sorted(groups, key=lambda group: -len(group.rows))
     listed = len(groups) if len(groups) <= _MAX_REASONS else _MAX_REASONS - 1
     others = [row for group in groups[listed:] for row in group.rows]
@@ -117,6 +128,10 @@ def fold_reasons(groups: list[Group]) -> list[Group]:
 
 
 def _build_group(attempt: Attempt, text: str, status: Status, rows: list[int]) -> Group:
+    """Return the group of the nodes that were rejected for the reason `text`, with the filter's name as its note.
+
+    If they lack one resource other than pod slots, they are sorted by shortage, and the note names the nearest.
+    """
     cycle, lacking = attempt.cycle, _list_lacking(status)
     if len(lacking) != 1 or lacking == [PODS]:
         return Group(text, "rejected", rows, text, name_filter(attempt, status.plugin))
@@ -127,6 +142,7 @@ def _build_group(attempt: Attempt, text: str, status: Status, rows: list[int]) -
 
 
 def group_unexamined(attempt: Attempt) -> Group:
+    """Return the group of the nodes that Filter neither passed nor rejected, with a note that says why."""
     cycle = attempt.cycle
     is_examined = np.zeros(len(cycle.snapshot), np.bool_)
     is_examined[cycle.feasible] = True
@@ -137,6 +153,7 @@ def group_unexamined(attempt: Attempt) -> Group:
 
 
 def _explain_unexamined(attempt: Attempt) -> str:
+    """Return a sentence on why Filter did not examine every node, or "" if it found no feasible one."""
     if attempt.trace.took_nominated_node:
         return "The pod fits its nominated node, so no other is tried."
     if feasible := len(attempt.cycle.feasible):

@@ -49,6 +49,10 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 
 def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsView | None:
+    """Run the filters for a queued pod at event `seq`, and return the rows.
+
+    Return None if the pod is not queued, or if a filter fails with an error.
+    """
     with store.reading(cluster.pk, seq) as state:
         attempt = preview_attempt(state, pod)
         if attempt is None:
@@ -59,6 +63,10 @@ def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsV
 def load_cycle_rows(
     cluster: Cluster, position: Position, query: RowQuery, *, is_today: bool, number: int | None = None
 ) -> RowsView:
+    """Return the rows of cycle `number`, or else of the latest one, as of `position`. Raises `Http404` without one.
+
+    With `is_today`, the cycle is recomputed with the default Kubernetes version.
+    """
     seq, phase = position
     number = number or last_cycle(cluster.pk, seq)
     record = cycle_record(cluster.pk, number, seq) if number is not None else None
