@@ -20,7 +20,7 @@ from dashboard.board.poller import Status
 from dashboard.load import are_board_threads_busy
 from scheduler.models import Cluster
 
-_MESSAGE_LIMIT = 8_000  # letters, as for the query of a request
+_MESSAGE_LIMIT = 8_000  # characters, as for the query of a request
 _REST_FACTOR = 2  # a cluster that changes by itself leaves other work two thirds of the time
 _LONGEST_REST_SECONDS = 2.0  # the first frame of a large cluster is far slower than the next
 _MAX_DROPPING_SECONDS = 10.0  # an endless run would otherwise stand still on a busy server
@@ -28,22 +28,23 @@ _PAST_REST_SECONDS = 1.0  # new events change only the timeline and the edits of
 
 
 class _Ack(msgspec.Struct, tag="ack"):
-    pass
+    """A page's message that it has drawn the last frame or progress."""
 
 
 class _Subscription(msgspec.Struct, tag="view"):
-    """The page shows the view in `query`, from a frame with this `stamp`. Frames repeat its `id`."""
+    """A page's message that says which view it shows."""
 
-    id: int
-    query: str
-    stamp: str = ""
+    id: int  # the server's messages repeat it as `view`
+    query: str  # the view, for `parse_view`
+    stamp: str = ""  # of the frame that the page already has
 
 
 class FrameConsumer(ClusterConsumer):
     """Sends a `frame` whenever the stamp changes, and the `progress` of that frame's cycle.
 
     A view's first frame is whole, and each later one has the changes. The page acknowledges a message once it is drawn.
-    Until then, `sent` repeats its number, by which the page finds a gap. `absent` says that its event is gone.
+    Until then, each poll repeats its number in a `sent` message, by which the page finds that it was lost. An `absent`
+    message says that the view's event is not in the log.
     """
 
     _ends_with_login = True  # frames carry rights, so the page must connect again with its present cookie
@@ -61,6 +62,10 @@ class FrameConsumer(ClusterConsumer):
         self._changes_by_itself = True  # as of the last turn
 
     async def receive(self, text_data: str | None = None, bytes_data: bytes | None = None) -> None:
+        """Handle a page's acknowledgement or subscription, either of which allows the next message to be sent.
+
+        Any other message closes the socket.
+        """
         try:
             if text_data is None or len(text_data) > _MESSAGE_LIMIT:
                 raise ValueError
@@ -75,6 +80,7 @@ class FrameConsumer(ClusterConsumer):
             self.feed.acknowledge()
 
     def _subscribe(self, message: _Subscription) -> None:
+        """Switch to the view in the message, restart the numbering of messages, and queue an update for that view."""
         query = QueryDict(message.query)
         self._view, self._is_lean = parse_view(query), asks_for_lean_frames(query)
         self._view_id, self._number, self._shown = message.id, 0, {"stamp": message.stamp}
@@ -85,43 +91,56 @@ class FrameConsumer(ClusterConsumer):
             self.feed.news(0)
 
     async def news(self, message: dict[str, Any]) -> None:
+        """Queue an update for the cluster's change, and remember the time and last event of an edit."""
         if message.get("is_edit"):
             self._edited_at, self._edited_seq = monotonic(), message["seq"]
         await super().news(message)
 
     async def progress(self, message: dict[str, Any]) -> None:
+        """Queue a cycle's partial scores, but only if the page is the board at the latest event."""
         if self._view and self._view.page == "board" and not self._view.at:
             await super().progress(message)
 
     async def remind(self) -> None:
+        """Send a `sent` message with the last message's number, if the page has not acknowledged that."""
         if self._number > self._acknowledged_number:
             await self.send_json({"type": "sent", "view": self._view_id, "number": self._number})
 
     def _is_outdated(self, status: Status) -> bool:
+        """Return whether the page has a view, and its stamp has changed since the last turn that checked it."""
         assert self.viewer is not None
         return self._view is not None and status.stamps[self.viewer] != self._checked_stamp
 
     def _find_written_seq(self, latest_seq: int) -> int:
-        """Return the last event of the latest write that this page follows, or 0 if it follows none.
+        """Return the last event of the latest write by a user, or 0 if the page has no view or shows the past.
 
-        The events of a run or a mirror are no writes: they come no slower if requests wait.
+        That is `latest_seq`, or the last edit's during a run or in a mirror, whose own events come no slower if
+        requests wait.
         """
         if self._view is None or self._view.at:
             return 0
         return self._edited_seq if self._changes_by_itself else latest_seq
 
     async def _read_turn_status(self, feed: Feed) -> Status:
-        """Read the status with which a frame begins. It queues for the same threads, so it counts with the frame."""
+        """Return the status for the next frame, and record whether the cluster changes by itself.
+
+        The read queues for the same threads as the frame, so new writes wait for it as they do for the frame.
+        """
         with self._shared.delay_writes(self._find_written_seq(feed.newest)) if self._view else nullcontext():
             status = await super()._read_turn_status(feed)
         self._changes_by_itself = _changes_by_itself(status.clusters[self.cluster_id])
         return status
 
     async def send_turn(self, feed: Feed, status: Status) -> None:
+        """Send the pending frame or progress. If nothing is sent, tell the feed to await no acknowledgement."""
         if not await self._send_update(feed, status):
             feed.skip()
 
     async def _send_update(self, feed: Feed, status: Status) -> bool:
+        """Send a frame if the feed has news, or else its pending progress. Return whether a message was sent.
+
+        Nothing is sent without a view, or if `status` is older than the subscription.
+        """
         if self._view is None or status.read_at <= self._subscribed_at:  # a subscription asks for another turn
             return False
         if feed.take_news():
@@ -133,7 +152,12 @@ class FrameConsumer(ClusterConsumer):
         return progress is not None and await self._send_progress(feed, status, self._view, progress)
 
     async def _send_progress(self, feed: Feed, status: Status, view: View, progress: dict[str, Any]) -> bool:
-        """Scores need the frame of their own cycle, which no notification announces."""
+        """Send a cycle's partial scores, and return whether a message was sent.
+
+        If the page does not show that cycle yet, they go with its frame, because no notification announces a Pop. That
+        frame is not sent if the stage explains a selected pending pod, if the view is of the past, or if the cycle is
+        not the latest.
+        """
         cycle = self._shown.get("cycle")
         if cycle and cycle["number"] == progress["cycle"] and "scores" in cycle["node_rows"]:
             await self._send_numbered({"type": "progress", "progress": progress})
@@ -145,6 +169,12 @@ class FrameConsumer(ClusterConsumer):
         return await self._send_frame(feed, status, view, progress)
 
     async def _send_frame(self, feed: Feed, status: Status, view: View, progress: dict[str, Any] | None = None) -> bool:
+        """Build the view's frame, send what differs from the last one, and return whether that was done.
+
+        With `progress`, it is the frame of the cycle that is being scored. No frame is sent if the page has it already,
+        if it is outdated once built, or if a busy server drops it. For an event that is not in the log, `absent` is
+        sent.
+        """
         assert self.viewer is not None
         cluster, rights = status.clusters[self.cluster_id], status.rights[self.viewer]
         self._checked_stamp = status.stamps[self.viewer]
@@ -176,21 +206,30 @@ class FrameConsumer(ClusterConsumer):
         return True
 
     def _is_amid_run(self, feed: Feed, cluster: Cluster) -> bool:
-        """Return whether a busy server may drop this frame: the page lacks nothing but further steps of its run."""
+        """Return whether the page lacks only further steps of a run that it shows, so a busy server may drop a frame.
+
+        That ends `_MAX_DROPPING_SECONDS` after the last frame was read.
+        """
         is_running = cluster.wanted == self._shown.get("cluster", {}).get("wanted") == Cluster.Wanted.RUNNING
         is_informed = max(feed.requested_at, self._edited_at) < self._read_at
         return is_running and is_informed and monotonic() - self._read_at < _MAX_DROPPING_SECONDS
 
     async def _send_numbered(self, message: dict[str, Any]) -> None:
+        """Send a message as JSON, with the view's ID and the next message number."""
         self._number += 1
         await self.send(msgspec.json.encode(message | {"view": self._view_id, "number": self._number}).decode())
 
 
 def _changes_by_itself(cluster: Cluster) -> bool:
+    """Return whether the cluster gets events without a user's action: it is running, or is a mirror."""
     return cluster.wanted == Cluster.Wanted.RUNNING or hasattr(cluster, "mirror")
 
 
 def _choose_rest(cluster: Cluster, view: View, build_seconds: float) -> float:
+    """Return the seconds to wait before the next frame, or 0 unless the cluster changes by itself.
+
+    The wait grows with `build_seconds`, up to a limit. A view of the past and a live run each have a minimum.
+    """
     if not _changes_by_itself(cluster):
         return 0
     rest = min(_LONGEST_REST_SECONDS, _REST_FACTOR * build_seconds)

@@ -12,7 +12,7 @@ from scheduler.models import Cluster
 
 
 def present_first_frame(request: HttpRequest, cluster: Cluster, view: View) -> Frame:
-    """`cluster` may be a view of the past."""
+    """Return the lean frame to embed in a page's HTML, for the request's user. `cluster` may come from `as_of`."""
     latest = copy(cluster)
     if vars(latest).pop("at", None):
         latest.seq = vars(latest).pop("head_seq")

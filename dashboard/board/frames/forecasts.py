@@ -9,7 +9,10 @@ from scheduler.what_if.run import Progress
 
 
 def complete_forecast(cluster: Cluster, bar: ForecastBar, *, can_write: bool, progress: Progress | None = None) -> None:
-    """Give the bar its forecast or its failure. A writer's forecast is saved with the edit."""
+    """Compute the forecast for the bar's edits and set `bar.forecast`, or set `bar.failure` if that fails.
+
+    With `can_write`, the forecast is also saved with the last edit.
+    """
     edit = bar.edits[-1]
     try:
         bar.forecast = forecasts.get_forecast(cluster, bar.edits, progress or ForecastProgress(cluster, edit))

@@ -13,7 +13,10 @@ MAX_OPENED = 8  # lanes; more would not fit the timeline
 
 
 def parse_view(query: QueryDict) -> View:
-    """Raise `Http404` for an invalid value. Whether the log has the event is not checked."""
+    """Return the view that a query describes. Raises `Http404` for an invalid value.
+
+    Whether the log has the events that it names is not checked.
+    """
     page = query.get("page", "board")
     if page not in get_args(PageName):
         raise Http404(f"`page` must be one of {', '.join(get_args(PageName))}.")
@@ -45,6 +48,7 @@ def asks_for_lean_frames(query: QueryDict) -> bool:
 
 
 def parse_phase(query: QueryDict) -> str:
+    """Return the phase in `upto`, or "". Raises `Http404` unless it is one of `MAIN_PHASES` before Bind."""
     phase = query.get("upto", "")
     if phase and phase not in MAIN_PHASES[:-1]:
         raise Http404(f"`upto` must be one of {', '.join(MAIN_PHASES[:-1])}.")
@@ -52,6 +56,7 @@ def parse_phase(query: QueryDict) -> str:
 
 
 def _parse_event(query: QueryDict, name: str) -> int:
+    """Return the event number in the parameter `name`, or 0 if it is absent. Raises `Http404` if it is malformed."""
     seq = parse_whole_number(query.get(name) or "0")
     if seq is None:
         raise Http404(f"`{name}` must be the number of an event.")

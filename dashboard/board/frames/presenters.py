@@ -51,6 +51,8 @@ _edit_entries: LRUCache[str, str] = LRUCache(256)  # a dozen full menus; a step 
 
 
 class Occasion(Enum):
+    """What a frame is built for, which decides the parts that it waits for."""
+
     FIRST = auto()
     """For a page's HTML. It leaves out what would keep the browser blank."""
     USUAL = auto()
@@ -79,7 +81,10 @@ class FramePresenter:
         self._lacks_parts = self._lacks_outlook = self._lacks_causes = False
 
     def present(self, stamp: str = "") -> Frame:
-        """Pass the `stamp` if it was read together with the cluster's row."""
+        """Build and return the frame. A late one first computes the forecast, which is saved if the user may write.
+
+        Pass the `stamp` if it was read together with the cluster's row. Otherwise it is computed.
+        """
         with limit_values(lambda: self.rights.views_values):
             if self.occasion is Occasion.LATE:
                 self._play_forecast()  # it ends if it finds a later edit, so it must not keep rows
@@ -87,6 +92,7 @@ class FramePresenter:
                 return self._build(stamp)
 
     def _build(self, stamp: str) -> Frame:
+        """Return the frame with the parts for the view's page. Its stamp is "" if a slow part was postponed."""
         frame: Frame = {
             "key": f"{self.cluster.name} {self.seq} {self.phase}".strip(),
             "stamp": stamp or build_stamp(read_revision(self.cluster), self.rights),
@@ -106,18 +112,22 @@ class FramePresenter:
 
     @cached_property
     def snapshot(self) -> FrameSnapshot:
+        """The cluster's queues, nodes and latest cycle at the frame's event."""
         return load_frame_snapshot(self.cluster, self.seq, is_past=self._past is not None, phase=self.phase)
 
     @cached_property
     def log(self) -> EditLog:
+        """The cluster's edits as of the frame's event."""
         return read_edits(self.cluster, self.seq)
 
     @cached_property
     def _latest_log(self) -> EditLog:
+        """The cluster's edits as of its latest event, even in a frame of the past."""
         return self.log if self.seq == self.cluster.seq else read_edits(self.cluster, self.cluster.seq)
 
     @cached_property
     def bar(self) -> ForecastBar | None:
+        """The latest change's edits, with their forecast if it is known. None if there is nothing to forecast."""
         bar = build_forecast_bar(self.cluster, self.log)
         if bar and bar.forecast is None and not self.rights.change_cluster:  # a reader's forecast is not saved
             bar.forecast = forecasts.peek_forecast(self.cluster, bar.edits)
@@ -125,6 +135,7 @@ class FramePresenter:
 
     @cached_property
     def line(self) -> StatusLine:
+        """The status line. In a frame of the past, it also has the latest edit, if that comes later."""
         line = present_status(self.cluster, self._page, self.log, self.bar, self._past, self._steps)
         if self._past and (last := self._latest_log.last) and last.first_seq > self.seq:
             line.later_edit = last
@@ -132,19 +143,25 @@ class FramePresenter:
 
     @property
     def _page(self) -> StatusPage:
+        """The page as the status line sees it: its address, and whether it has the timeline."""
         return StatusPage("lanes" if self.view.has_timeline else "quiet", self.view.path)
 
     @property
     def _end(self) -> RunEnd | None:
+        """How the run has ended, or None if it has not, or if that is not known."""
         return self._steps.outlook.end if self._steps else None
 
     @cached_property
     def lines(self) -> WorkloadLines:
+        """The workloads' lines at the frame's event, for the table and the stage."""
         return load_workload_lines(self.cluster, self.log, self.seq, self._end)
 
     @cached_property
     def _pair(self) -> RunPair | None:
-        """The runs of the forecast that the page draws, if they are at hand."""
+        """The forecast's runs with and without the change, or None if the page draws no forecast.
+
+        Only a late frame plays them. For any other, this is also None unless they are cached.
+        """
         if not self._draws_forecast() or self.bar is None:
             return None
         if self.occasion is Occasion.LATE:
@@ -153,17 +170,21 @@ class FramePresenter:
 
     @cached_property
     def stage(self) -> StagePresenter:
+        """The presenter of the stage, which has the nodes and the cycle or reconcile that explains them."""
         return StagePresenter(self.cluster, self.view, self.snapshot, change=self.log.latest_change)
 
     def get_staged_forecast(self) -> RunPair | None:
+        """Return the forecast's runs for the stage to draw, or None if there are none or it explains a selected pod."""
         return None if self.stage.explains_pod else self._pair
 
     def _draws_forecast(self) -> bool:
+        """Return whether there is a forecast to draw, on the board or in the open lanes, and answers are not hidden."""
         if self.view.hides_answers or not self.line.drawn_seq:
             return False
         return self.view.page == "board" or self.view.opened is not None
 
     def _play_forecast(self) -> None:
+        """Complete the bar's forecast if the status line awaits it, and then forget the cached line and steps."""
         with keep_rows():
             if self.bar is None or not self.line.awaits_forecast:
                 return
@@ -172,14 +193,18 @@ class FramePresenter:
         del self.line, self._steps
 
     def _is_large(self) -> bool:
+        """Return whether the cluster's nodes and pods together are more than `_MAX_QUICK_OBJECTS`."""
         return self.snapshot.node_count + self.snapshot.pod_count > _MAX_QUICK_OBJECTS
 
     def _reads_state(self) -> bool:
-        """Only the board and Queue load the cluster for their HTML."""
+        """Return whether this frame loads the cluster's state. For a page's HTML, only the board and Queue do."""
         return self.occasion is not Occasion.FIRST or self.view.page in ("board", "queue")
 
     def _postpone_slow_part(self) -> bool:
-        """Return whether the caller is to leave its part to the next frame."""
+        """Return whether to leave a slow part to the next frame, and if so, mark this frame as incomplete.
+
+        That happens only in the frame for a page's HTML, if the cluster is large or its state is not loaded.
+        """
         if self.occasion is Occasion.FIRST and (not self._reads_state() or self._is_large()):
             self._lacks_parts = True
             return True
@@ -187,6 +212,11 @@ class FramePresenter:
 
     @cached_property
     def _steps(self) -> Steps | None:
+        """The descriptions of the last and the next step, or None if the status line does not need them.
+
+        It is also None while a cycle is scored, or if they are postponed. For a large cluster, only a late frame
+        simulates the next step.
+        """
         has_ended = self.view.end_seq == self.seq
         if not has_ended and not needs_steps(self.cluster, self._page, self.log, self.bar, self._past):
             return None
@@ -203,12 +233,14 @@ class FramePresenter:
         return steps
 
     def _add_admin_line(self, frame: Frame) -> None:
+        """Add the parts for an admin page to the frame: the cluster's events and run state, and the status line."""
         cluster = self.cluster
         frame["cluster"] = {"seq": self.seq, "head_seq": cluster.seq, "wanted": cluster.wanted}
         can_write = self.rights.change_cluster and not self._is_mirror
         frame["status"] = render_admin_line(cluster, self._past, can_write=can_write).strip()
 
     def _add_page(self, frame: Frame) -> None:
+        """Add the parts for a page outside the admin: the status line, the edits, and those for its kind of page."""
         if self._reads_state():
             frame["cluster"] = self.describe_cluster()
         frame["is_hidden"] = self.view.hides_answers
@@ -225,12 +257,17 @@ class FramePresenter:
         frame["awaits_simulation"] = self._awaits_simulation()
 
     def _awaits_simulation(self) -> bool:
+        """Return whether the page should fetch a late frame, for a forecast, the next step or the workloads' causes.
+
+        It should not during a run or the scoring of a cycle, or if this frame is incomplete.
+        """
         if self._is_running or self._lacks_parts or self.occasion is Occasion.SCORING:
             return False
         lacks_runs = self._draws_forecast() and self._pair is None
         return self.line.awaits_forecast or self._lacks_outlook or self._lacks_causes or lacks_runs
 
     def _add_board(self, frame: Frame) -> None:
+        """Add the board's own parts to the frame, such as the queues, the stage, the picture and the table."""
         snapshot = self.snapshot
         frame.update({"lanes": snapshot.lanes, "step_rows": snapshot.step_rows})
         frame.update({"zones": snapshot.zones, "pod_counts": snapshot.pod_counts})
@@ -246,6 +283,7 @@ class FramePresenter:
         return self.stage.explain(self.get_staged_forecast(), self.lines)
 
     def list_workloads(self) -> WorkloadTable | None:
+        """Return the table of workloads, or None if it is postponed. Also record whether its causes are missing."""
         if self._postpone_slow_part():
             return None
         request = TableRequest(
@@ -264,12 +302,13 @@ class FramePresenter:
         return table
 
     def describe_cluster(self) -> dict[str, Any]:
+        """Return the frame's `cluster`: the clock, run state and counts. `can_write` is False in the past."""
         can_write = self.rights.change_cluster and not self._past
         return dict(cluster_state(self.cluster, self.snapshot, can_write=can_write))
 
     @cached_property
     def context(self) -> dict[str, Any]:
-        """For the templates. It has no request, so nothing but the rights can tell two users apart."""
+        """The context of the frame's templates. It has no request, so only the rights can tell two users apart."""
         can_edit = self.rights.change_cluster and not self._is_mirror
         if self._past:
             can_edit = can_edit and self.seq >= get_snapshot_seq(self.cluster)
@@ -282,7 +321,7 @@ class FramePresenter:
         }
 
     def present_line(self) -> Any:
-        """Return the frame's `status` and `flags`."""
+        """Return the frame's `status`, which is the status line as HTML, and its `flags`, if the steps were read."""
         line = self.line
         flags = {"is_done": line.is_done, "is_at_start": line.is_at_start, "is_first": line.is_first}
         return {
@@ -291,6 +330,7 @@ class FramePresenter:
         }
 
     def render_edits(self) -> str:
+        """Return the menu of edits as HTML, or "" for a mirror."""
         if self._is_mirror:
             return ""
         if self._past and self.context["can_edit"]:
@@ -301,6 +341,7 @@ class FramePresenter:
         return self._render("board/edits/_menu.html", menu=menu, entries=entries, edit_log=self.log)
 
     def _render_edit(self, entry: object, *, is_last: bool) -> str:
+        """Return one entry of the menu of edits as HTML, from a cache if it is unchanged."""
         values = {
             "entry": entry,
             "is_last": is_last,
@@ -312,12 +353,15 @@ class FramePresenter:
 
     @cached_property
     def _compare_url(self) -> str:
+        """The URL of the page that compares the runs with and without an edit."""
         return reverse("edit-compare", args=(self.cluster.name,))
 
     def _render(self, template: str, **values: object) -> str:
+        """Render a template with `context` and these values, and strip the whitespace around it."""
         return render_to_string(template, self.context | values).strip()  # a plain str, which msgspec can encode
 
     def draw_timeline(self) -> dict[str, Any] | None:
+        """Return the timeline's lanes if it is open, or else a summary of the run. Return None if it is postponed."""
         if self._postpone_slow_part():
             return None
         if self.view.opened is None:
@@ -333,34 +377,47 @@ class FramePresenter:
         )
 
     def list_run(self) -> RunListView | None:
+        """Return the run's list, or None if it is postponed."""
         if self._postpone_slow_part():
             return None
         return load_run_list(self.cluster, self.seq, hides_later=self.hides_later, loaded=self.log.rows)
 
     def _name_change(self) -> str:
+        """Return the sentence that names the latest change, without bold markup, or "" if there is no change."""
         return name_change(self.cluster, self.log).replace("**", "") if self.log.change_rows else ""
 
     def _draw_forecast_lanes(self) -> object:
+        """Return the lanes of the forecast's runs, or None if the timeline is closed or those runs are not at hand."""
         if self.view.opened is None or self._pair is None or self.bar is None:
             return None
         return present_edit_lanes(self.cluster, self.bar.edits[-1], self._pair)
 
     def draw_queues(self) -> dict[str, Any]:
+        """Return the Queue page's diagram and texts, given the event that the page showed before, if it is earlier."""
         after = self.view.after if self.view.after < self.seq else 0
         with store.reading(self.cluster.pk, self.seq) as state:
             return build_queues(state, self.cluster, after)
 
     def load_question(self) -> Any:
+        """Return the rows that ask where the next pod goes, for Hide answers.
+
+        Return None if answers are shown, during a run, or if the next step pops no pod.
+        """
         if not self.view.hides_answers or self._is_running:
             return None
         return load_question_rows(self.cluster, self.seq)
 
     def build_answer_key(self) -> dict[str, list[str]] | None:
+        """Return the latest cycle's `examined` and `tied` nodes, for Hide answers, or None if answers are shown."""
         if not self.view.hides_answers:
             return None
         return {"examined": list(self.snapshot.marks.reasons), "tied": sorted(self.snapshot.marks.ties)}
 
     def draw_picture(self) -> dict[str, Any] | None:
+        """Return the picture of the cluster, marked with the forecast if the stage has one.
+
+        Return None if the stage has rows instead, or if the picture is postponed.
+        """
         if self.stage.has_rows:
             return None
         if pair := self.get_staged_forecast():

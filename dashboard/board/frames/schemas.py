@@ -20,23 +20,19 @@ PageName = Literal["board", "queue", "lanes", "quiet", "admin"]
 
 
 class View(NamedTuple):
-    """What a page asks for. `at` is None for the latest event, and `after` is the event that the page shows now.
-
-    `opened` has the timeline's open lanes, or is None if it is closed. The user selected `pod` at event `pod_seq`.
-    At `end_seq`, a Step has found nothing left to do.
-    """
+    """What a page asks a frame to show."""
 
     page: PageName
-    path: str = ""
-    at: int | None = None
-    upto: str = ""
-    by_phase: bool = False
+    path: str = ""  # the page's address
+    at: int | None = None  # a past event, or None for the latest
+    upto: str = ""  # the phase after which the open cycle at `at` is shown
+    by_phase: bool = False  # whether each phase is a step
     hides_answers: bool = False
-    opened: tuple[str, ...] | None = None
-    pod: str = ""
-    pod_seq: int = 0
-    end_seq: int = 0
-    after: int = 0
+    opened: tuple[str, ...] | None = None  # the timeline's open lanes, or None if it is closed
+    pod: str = ""  # the selected pod
+    pod_seq: int = 0  # the event at which the user selected it
+    end_seq: int = 0  # the event at which a Step has found nothing left to do
+    after: int = 0  # the event that the page shows now
     is_replayed: bool = False  # whether the page has just stepped here from the past
     is_playing: bool = False  # whether the page replays the past
 
@@ -51,10 +47,11 @@ class Rights(NamedTuple):
     change_cluster: bool = False
     add_cluster: bool = False
     delete_pod: bool = False
-    views_values: bool = False
+    views_values: bool = False  # whether the user may see sensitive values
 
     @classmethod
     def of(cls, user: AbstractUser | AnonymousUser, cluster_id: int) -> Self:
+        """Return the user's rights in a cluster."""
         may_delete_pods = user.has_perm("scheduler.delete_pod")
         return cls(may_write(user), may_create(user), may_delete_pods, may_view_sensitive(user, cluster_id))
 
@@ -68,12 +65,12 @@ class Frame(TypedDict, total=False):
     """A page gets the parts that it draws. `status` and `edits` are HTML."""
 
     key: Required[str]  # the cluster, the event and the phase
-    stamp: Required[str]  # "" in a page's first frame, if that lacks parts
+    stamp: Required[str]  # from `build_stamp`; "" in a page's first frame, if that lacks parts
     cluster_id: Required[int]  # changes if the cluster is replaced
     past: Required[bool]
     upto: Required[str]
     is_hidden: bool  # whether it was built for Hide answers
-    awaits_simulation: bool
+    awaits_simulation: bool  # whether the page should fetch `late-frame.json`
     cluster: dict[str, Any]
     status: str
     flags: dict[str, bool]
@@ -82,24 +79,24 @@ class Frame(TypedDict, total=False):
     run_list: RunListView | None
     change_title: str  # heads the status line during a run
     forecast_lanes: object
-    lanes: list[Lane]
+    lanes: list[Lane]  # the scheduling queues, and not the timeline's lanes
     stage: Stage
     table: WorkloadTable | None  # None in the first frame of a large cluster
     cycle: CycleView | None  # the one that the stage explains
     preview: RowsView | None  # the filters for the selected pod, now
     reconcile: object
     verdicts: object
-    step_rows: RowsView | None
+    step_rows: RowsView | None  # the rows after a step that was no cycle
     zones: list[ZoneNodes]
     pod_counts: list[int]  # of the nodes in `zones`
     answer_key: dict[str, list[str]] | None  # for Hide answers: the latest cycle's `examined` and `tied` nodes
     picture: dict[str, Any] | None
-    question: RowsView | None
+    question: RowsView | None  # for Hide answers: the rows with the next pod
     queues: dict[str, Any]
 
 
 def describe_head(cluster: Cluster) -> tuple[Any, ...]:
-    """Return the latest event, and then what can change without an event."""
+    """Return a tuple of the cluster's latest event number and the fields that change without one, such as its speed."""
     run = cluster.wanted, cluster.wanted_reason, cluster.speed, cluster.steps_per_second, cluster.is_live, cluster.until
     return cluster.seq, *run, cluster.start_seqs, cluster.reversal, cluster.refused_evictions
 
@@ -110,6 +107,7 @@ def read_revision(cluster: Cluster) -> str:
 
 
 def read_revisions(clusters: Collection[Cluster]) -> dict[int, str]:
+    """Return the result of `read_revision` for each cluster, by ID."""
     saved = count_forecasts_by_cluster([cluster.pk for cluster in clusters])
     # The start of a mirror's history moves without an event, when it is pruned.
     starts = {cluster.pk: find_creation_seq(cluster.pk) for cluster in clusters if hasattr(cluster, "mirror")}
@@ -117,5 +115,8 @@ def read_revisions(clusters: Collection[Cluster]) -> dict[int, str]:
 
 
 def build_stamp(revision: str, rights: Rights) -> str:
-    """A page whose frame has this stamp needs no other until its view changes."""
+    """Return a short hash of a cluster's revision and a user's rights.
+
+    A page whose frame has this stamp needs no other frame until its view changes.
+    """
     return blake2b(f"{revision} {tuple(rights)}".encode(), digest_size=8).hexdigest()

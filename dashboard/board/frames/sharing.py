@@ -22,8 +22,8 @@ _MAX_KEPT = 16  # frames of one revision; viewers of one cluster have few differ
 
 
 class _Built(NamedTuple):
-    frame: Frame | None
-    seconds: float
+    frame: Frame | None  # None if `_present` had none
+    seconds: float  # that it took to build
 
 
 class _SharedFrames:
@@ -37,11 +37,14 @@ class _SharedFrames:
         self._turn = asyncio.Lock()
 
     def skip_earlier_writes(self, seq: int) -> None:
-        """Record a subscription at event `seq`. The writes before the first one have caused no frame."""
+        """Count the writes up to event `seq` as shown, unless an earlier subscription or frame has set that mark.
+
+        New writes then do not wait for the frames of writes that were made before anyone watched.
+        """
         self._shown_seq = self._shown_seq or seq
 
     def delay_writes(self, written_seq: int) -> AbstractContextManager[None]:
-        """Make new writes wait for the block, unless a frame has shown the write that ends at `written_seq`.
+        """Return a context in which new writes wait, unless a frame has shown the write that ends at `written_seq`.
 
         So a write counts once, however many views its readers ask for.
         """
@@ -57,7 +60,10 @@ class _SharedFrames:
         written_seq: int = 0,
         is_lean: bool = False,
     ) -> _Built:
-        """Return the frame of a view. `written_seq` is the last event of the write that it is to show, if any."""
+        """Return a view's frame and its build time. It is built once for all who ask for the same in a `revision`.
+
+        `written_seq` is the last event of the write that it is to show, if any.
+        """
         if revision != self._revision or len(self._frames) > _MAX_KEPT:
             self._revision, self._frames = revision, {}
         frames, key = self._frames, (view, rights, occasion, is_lean)
@@ -72,6 +78,7 @@ class _SharedFrames:
             raise
 
     async def _build_in_turn(self, presenter: FramePresenter, stamp: str, written_seq: int) -> _Built:
+        """Build a frame on a thread, after the cluster's earlier frames, and mark the write `written_seq` as shown."""
         async with self._turn:
             began = monotonic()
             with count_request(), self.delay_writes(written_seq):
@@ -85,12 +92,15 @@ _by_cluster: WeakValueDictionary[tuple[object, int], _SharedFrames] = WeakValueD
 
 
 def get_shared_frames(cluster_id: int) -> _SharedFrames:
-    """The frames are kept for as long as a caller keeps the result."""
+    """Return the cluster's shared frames in the running event loop. They are kept only while a caller holds them."""
     return _by_cluster.setdefault((asyncio.get_running_loop(), cluster_id), _SharedFrames(cluster_id))
 
 
 def _present(presenter: FramePresenter, stamp: str) -> Frame | None:
-    """Return None if the log lacks the view's event, or no cycle is left to score."""
+    """Build the presenter's frame, or return None if the log lacks the view's event.
+
+    A frame for scoring is also None unless the latest cycle is open and has not reached Map.
+    """
     cluster, at = sync_clock(presenter.cluster), presenter.view.at
     if at and not store.pruned_seq(cluster.pk) <= at <= cluster.seq:
         return None

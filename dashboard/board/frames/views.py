@@ -29,7 +29,10 @@ def get_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 @cluster_view
 def get_late_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the frame with its simulations. Answer 204 if the view has moved on from event `?after=`."""
+    """Return the frame with its simulations, such as the forecast, which may be saved and announced to other pages.
+
+    Answer 204 if the view is no longer at event `?after=`.
+    """
     view = parse_view(request.GET)._replace(at=read_at_seq(request, cluster))
     if view.after and view.after != (view.at or cluster.seq):
         return HttpResponse(status=204)

@@ -11,7 +11,10 @@ LISTED_INCOMING = 3
 
 
 def list_incoming_nodes(simulation: Simulation) -> IncomingNodes:
-    """Return the nodes whose start is planned. A NodeClaim that nothing advances may be stuck, and is left out."""
+    """Return the number of nodes that an autoscaler is starting, and the first few to arrive.
+
+    A NodeClaim without a timer may be stuck, and is left out.
+    """
     timers, nodes = simulation.work.reconciles, list[IncomingNode]()
     for key in (key for key in timers if key[0] in ("Node", "NodeClaim")):
         found, due_us = simulation.cluster.get(*key), timers.get_due_us(key)

@@ -14,7 +14,10 @@ _LISTED = 2
 
 
 def list_terminating_pods(simulation: Simulation, view: object = None) -> LeavingPods:
-    """Return the pods that the simulation has made Terminating. `view` is deprecated, and has no effect."""
+    """Return the number of pods that the simulation has made Terminating, and the first few to stop.
+
+    Those on unreachable nodes come last, without a due time. `view` is deprecated, and has no effect.
+    """
     zones = {name: get_zone(simulation.cluster.infos[name].node or Node()) for name in list_lost_nodes(simulation)}
     nodes = sorted(zones, key=lambda name: (not zones[name], zones[name], name))
     pods = (info.pod for node in nodes for info in simulation.cluster.pods_on(node))
@@ -23,9 +26,11 @@ def list_terminating_pods(simulation: Simulation, view: object = None) -> Leavin
 
 
 def list_tolerating_pods(simulation: Simulation) -> LeavingPods:
+    """Return the number of pods that tolerate a NoExecute taint for a limited time, and the first few to be evicted."""
     return _present_pods(simulation, simulation.node_timers.evictions.dump())
 
 
 def _present_pods(simulation: Simulation, timers: Sequence[tuple[str, int | None]]) -> LeavingPods:
+    """Return the number of `timers`, which are (pod key, due time) pairs, and the first few pods with their nodes."""
     pods = [LeavingPod(pod=key, node=simulation.pods[key].node_name, due_us=due_us) for key, due_us in timers[:_LISTED]]
     return {"count": len(timers), "pods": pods}

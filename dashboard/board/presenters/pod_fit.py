@@ -14,9 +14,9 @@ COUNTED_UP_TO = 600  # nodes; larger maps show no labels, so additional reasons 
 
 
 def preview_pod_fit(simulation: Simulation, key: str, *, with_diagnosis: bool = True) -> PodFit | None:
-    """Run the filters for a pending pod on all nodes, without sampling. Return None if the pod is not queued.
+    """Run the filters for a pending pod on all nodes, and return how many accept it and why the others do not.
 
-    The diagnosis takes a dry run. Call this inside `store.reading`.
+    Return None if the pod is not queued. The diagnosis takes a dry run. Call this inside `store.reading`.
     """
     cycle = preview_filters(simulation, key)
     if cycle is None:
@@ -61,4 +61,5 @@ def _group_rejections(cycle: Cycle) -> list[RejectionGroup]:
 
 
 def _count_reasons(cycle: Cycle, row: int) -> int:
+    """Return how many reasons all filters together give for rejecting the node at `row`."""
     return sum(len(status.reasons) for status in cycle.trace.all_failures(row))

@@ -43,7 +43,7 @@ class FrameSnapshot:
     seq: int
     now_us: int
     next_timer_us: int | None
-    waits: bool
+    waits: bool  # whether no pod can be scheduled now
     settings: Settings
     profiles: list[str]
     pod_count: int
@@ -53,7 +53,7 @@ class FrameSnapshot:
     terminating: LeavingPods
     tolerating: LeavingPods
     weights: dict[str, dict[str, int]]
-    step_rows: RowsView | None
+    step_rows: RowsView | None  # None if the last step was a cycle
     hurry_end_us: int | None
     is_at_rest: bool
     presented_cycle: PresentedCycle | None
@@ -67,14 +67,17 @@ class FrameSnapshot:
 
     @property
     def cycle(self) -> CycleView | None:
+        """The view of the open or else the last cycle, or None if there is none to show."""
         return self.presented_cycle.view if self.presented_cycle else None
 
     @property
     def marks(self) -> Marks:
+        """That cycle's verdicts and best nodes, which are empty without a cycle."""
         return self.presented_cycle.marks if self.presented_cycle else Marks()
 
 
 def _measure_snapshot(snapshot: FrameSnapshot) -> int:
+    """Return the snapshot's size for the cache: its number of nodes and pods."""
     return snapshot.node_count + snapshot.pod_count
 
 
@@ -102,17 +105,22 @@ def load_frame_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, ph
 
 
 def reload_own_cycle(cluster: Cluster, seq: int, cycle: CycleView | None) -> PresentedCycle | None:
-    """Return the cycle anew if the user's scheduler made it, because that may have reported its scores since."""
+    """Load the latest cycle again if the user's own scheduler made `cycle`, or else return None.
+
+    That scheduler may have reported its scores since the cycle was cached.
+    """
     return load_latest_cycle(cluster, seq) if cycle and cycle.get("is_own") else None
 
 
 def build_snapshot_key(cluster: Cluster, seq: int) -> tuple[Any, ...]:
+    """Return the cache key of the snapshot at event `seq`. It changes if the cluster is replaced or its log pruned."""
     return cluster.pk, cluster.created, store.pruned_seq(cluster.pk), seq
 
 
 def _assemble_snapshot(
     simulation: Simulation, cluster_id: int, cycle: PresentedCycle | None, step_rows: RowsView | None
 ) -> FrameSnapshot:
+    """Build the snapshot of a state, with the cycle and the rows that the caller has loaded."""
     infos = list(simulation.cluster)
     nodes = node_rows(cluster_id, infos, load_owner_styles(cluster_id, simulation))
     zones = {zone: [infos[row] for row in rows.tolist()] for zone, rows in nodes.zones}
