@@ -15,6 +15,10 @@ class _WorkloadNodes(TypedDict):
 
 
 def find_changing_nodes(lives: Lives, seq: int) -> _WorkloadNodes | None:
+    """Return the name of the workload that changed last at event `seq`, and the nodes of its new and old pods.
+
+    Return None if no workload has changed, or if that one has all its pods in place.
+    """
     family = lives.last_changed.get(seq)
     if family is None or not describe_progress(lives, seq):
         return None

@@ -1,16 +1,21 @@
 """The JSON endpoint behind the board's buttons: POST /c/<cluster>/commands/ with `{"command": …}`.
 
-Commands: next (the page's Step, with `by_phase`), step (a cycle), step-phase, event (the next cycle or timer),
-run (with `until`) and speed (both with `speed` or `steps_per_second`), pause,
-advance (to `to_us`, or the next timer), undo and redo
-(`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`),
-early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugin).
-With `head`, the latest event that the client knows of, a cordon, Early Pop or weights are changed `at` a past event.
-try-weights is the board's Try for the scores of `pod`. Its `address` is that of the cluster, or of a new branch.
-let-win repeats `cycle` with `node` as the winner of its tie. It needs `head`, and answers with an `address` and `at`.
-drain, lose, scale (`replicas`), restart-pods, delete-pod and schedule-one-more change what is `selected` on the board,
-also `at` a past event, and answer with an `address`. The last steps to the new pod's `cycle`, or with `stops_before`
-to just before it. If that cycle does not come, its `note` says why.
+The commands, with the fields that they read:
+
+- next (`by_phase`) is the page's Step. step runs a cycle, and step-phase one phase.
+- event finishes the open cycle, or else pops a pod, or else fires the next timer.
+- run (`until`) and speed both take `speed` or `steps_per_second`. pause stops a run.
+- advance moves the clock to `to_us`, or to the next timer.
+- undo and redo take `seq`, the latest event that the client saw. For reset and branch, `seq` is the event to go to.
+- cordon and uncordon (`node`), early-pop-on, early-pop-off, and weights (`profile`, and `weights` by score plugin) are
+  edits. With `head`, the latest event that the client knows of, they can be made `at` a past event.
+- try-weights is the board's Try for the scores of `pod`. It needs `at` and `head`, and answers with the `address` of
+  the cluster, or of a new branch.
+- let-win repeats `cycle` with `node` as the winner of its tie. It needs `head`, and answers with an `address` and `at`.
+- drain, lose, scale (`replicas`), restart-pods, delete-pod and schedule-one-more change what is `selected` on the
+  board, also `at` a past event, and answer with an `address`. The last steps to the new pod's `cycle`, or with
+  `stops_before` to just before it. If that cycle does not come, its `note` says why.
+
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
@@ -58,6 +63,8 @@ _PERMISSIONS = {"delete-pod": "scheduler.delete_pod", "drain": "scheduler.delete
 
 
 class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
+    """The body of a request. The module's docstring says which fields each command reads."""
+
     command: str
     speed: float | None = None
     to_us: int | None = None
@@ -79,6 +86,10 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
 
 @require_POST
 def commands(request: HttpRequest, cluster: str) -> JsonResponse:
+    """Check the user's permissions, carry out the command in the request's JSON body, and answer with JSON.
+
+    The module's docstring lists the commands and the responses.
+    """
     if not may_write(request.user):
         return refuse("You do not have permission to change clusters.", 403)
     if request.content_type != "application/json":
@@ -131,7 +142,10 @@ def _read_body(request: HttpRequest) -> bytes | None:
 def _make_step_handler(
     step: Callable[..., services.Stepped | None],
 ) -> Callable[[int, CommandRequest, str], dict[str, Any]]:
+    """Return the handler of a command that calls `step`, which advances by one cycle or one phase."""
+
     def carry_out(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+        """Call `step`, and return the last event, cycle, pod and phase. Raises `Refused` if no pod can be popped."""
         stepped = step(cluster_id, actor=actor)
         if stepped is None:
             raise Refused(NOTHING_TO_POP)
@@ -142,6 +156,7 @@ def _make_step_handler(
 
 
 def _take_step(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Take a Step. Return the latest event as `seq`, and `has_stepped`, which is False if nothing was left to do."""
     seq = services.take_step(cluster_id, actor, by_phase=order.by_phase)
     if seq is None:
         return {**_read_head_seq(cluster_id), "has_stepped": False}
@@ -149,6 +164,7 @@ def _take_step(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, 
 
 
 def _start_run(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Ask the runner to run the cluster, and return the latest event as `seq`. Raises `Refused` without a runner."""
     if execution.alive("runner") is False:
         raise Refused(NO_RUNNER)
     services.run_start(cluster_id, order.speed, order.until, steps_per_second=order.steps_per_second)
@@ -156,6 +172,10 @@ def _start_run(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, 
 
 
 def _step_event(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Finish the open cycle, or else pop a pod, or else fire the next timer. Return the last event as `seq`.
+
+    Raises `Refused` if none of these is possible.
+    """
     committed = services.event_step(cluster_id, actor=actor)
     if not committed.events:
         raise Refused(NOTHING_COMES)
@@ -163,32 +183,38 @@ def _step_event(cluster_id: int, order: CommandRequest, actor: str) -> dict[str,
 
 
 def _undo_action(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Undo the latest action, and return the last event as `seq` and the action's description as `undone`."""
     found, committed = services.undo(cluster_id, actor, order.seq)
     return {"seq": committed.last_seq, "undone": found.text}
 
 
 def _redo_action(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Redo the action that was undone last, and return the last event as `seq` and its description as `redone`."""
     found, committed = services.redo(cluster_id, actor, order.seq)
     return {"seq": committed.last_seq, "redone": found.text}
 
 
 def _reset_cluster(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Restore the state at event `order.seq`, which is required, and return the new last event as `seq`."""
     if order.seq is None:
         raise Invalid("is required", "seq")
     return {"seq": services.cluster_reset(cluster_id, order.seq, actor).last_seq}
 
 
 def _create_branch(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Branch the cluster at event `order.seq` or its latest, and return the branch's `seq`, name and `address`."""
     branch = services.cluster_branch(cluster_id, order.seq, actor=actor)
     return {"seq": branch.seq, "cluster": branch.name, "address": branch.get_absolute_url()}
 
 
 def _pause_run(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Ask the runner to pause the cluster, and return the latest event as `seq`."""
     services.run_pause(cluster_id)
     return _read_head_seq(cluster_id)
 
 
 def _set_speed(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Set the run's `steps_per_second`, or else its `speed`, and return the latest event as `seq`. One is required."""
     if order.steps_per_second is not None:
         set_run_pace(cluster_id, order.steps_per_second)
     elif order.speed is not None:
@@ -199,23 +225,31 @@ def _set_speed(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, 
 
 
 def _advance_clock(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Advance the clock to `order.to_us`, or else to the next timer, and return the last event as `seq`."""
     return {"seq": services.clock_advance(cluster_id, order.to_us, actor=actor).last_seq}
 
 
 def _set_cordon(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Cordon or uncordon `order.node`, as the command says, and return the last event as `seq`."""
     cordoned = order.command == "cordon"
     return {"seq": services.nodes_cordon(cluster_id, [order.node], actor, cordoned=cordoned).last_seq}
 
 
 def _switch_early_pop(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Turn Early Pop (popping from backoffQ) on or off, as the command says, and return the last event as `seq`."""
     return {"seq": set_early_pop(cluster_id, actor, enabled=order.command == "early-pop-on").last_seq}
 
 
 def _set_weights(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Save the score plugins' weights in the profile `order.profile`, and return the last event as `seq`."""
     return {"seq": save_weights(cluster_id, order.profile, order.weights, actor).last_seq}
 
 
 def _try_weights(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Change the score weights as an edit at the past event `order.at`. That and `order.head` are required.
+
+    Return the `seq` and `address` of the cluster that has the edit, which may be a new branch.
+    """
     if order.at is None or order.head is None:
         raise Invalid("is required", "at" if order.at is None else "head")
     change = build_weights_change(cluster_id, order.profile, order.weights, order.pod)
@@ -224,6 +258,10 @@ def _try_weights(request: HttpRequest, cluster_id: int, order: CommandRequest, a
 
 
 def _let_node_win(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Repeat the cycle `order.cycle` with `order.node` as the winner of its tie. `order.head` is required.
+
+    Return the `seq` and `address` of the cluster, which may be a new branch, and any past event to show as `at`.
+    """
     if order.head is None:
         raise Invalid("is required", "head")
     cluster = Cluster.objects.get(pk=cluster_id)
@@ -234,6 +272,10 @@ def _let_node_win(request: HttpRequest, cluster_id: int, order: CommandRequest, 
 
 
 def _read_moment(cluster: Cluster, order: CommandRequest) -> Moment | None:
+    """Return the past moment at which the command asks to edit, or None for now.
+
+    Raises `Invalid` if `head` is missing, or if `at` is not in the cluster's log.
+    """
     if order.at is None:
         return None
     if order.head is None:
@@ -244,6 +286,10 @@ def _read_moment(cluster: Cluster, order: CommandRequest) -> Moment | None:
 
 
 def _edit_selection(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Drain, lose, delete, scale or restart what is selected on the board, as an edit now or at event `order.at`.
+
+    Return the `seq` and `address` of the cluster that has the edit, which may be a new branch.
+    """
     cluster = Cluster.objects.get(pk=cluster_id)
     moment, selection = _read_moment(cluster, order), parse_selection(order.selected)
     with store.reading(cluster_id, order.at or cluster.seq) as state:
@@ -262,6 +308,11 @@ def _edit_selection(request: HttpRequest, cluster_id: int, order: CommandRequest
 
 
 def _schedule_one_more(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Add one pod to the selection as an edit, step to its cycle, and run that unless `order.stops_before`.
+
+    Return the `address` and `seq` of the edited cluster, with the `cycle` and `pod` if it ran, or with a `note` that
+    says why it does not come.
+    """
     cluster = Cluster.objects.get(pk=cluster_id)
     moment, key = _read_moment(cluster, order), parse_selection(order.selected).key
     with store.reading(cluster_id, order.at or cluster.seq) as state:
@@ -278,6 +329,10 @@ def _schedule_one_more(request: HttpRequest, cluster_id: int, order: CommandRequ
 
 
 def _edit_past(at: int, head: int, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    """Make a cordon, Early Pop or weights edit at the past event `at`, and return the new latest event as `seq`.
+
+    `head` is the latest event that the client knows of. Raises `Refused` if the edit changes nothing.
+    """
     if order.command == "weights":
         committed = rerun_with_weights(cluster_id, at, head, order.profile, order.weights, actor)
     else:
@@ -288,6 +343,7 @@ def _edit_past(at: int, head: int, cluster_id: int, order: CommandRequest, actor
 
 
 def _read_head_seq(cluster_id: int) -> dict[str, Any]:
+    """Return the number of the cluster's latest event as `{"seq": n}`."""
     return {"seq": Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id)}
 
 

@@ -28,12 +28,12 @@ log = logging.getLogger(__name__)
 
 
 class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
-    """Checks access, hears of changes, and calls `send_turn` when the client is ready for one."""
+    """Checks access, listens for a cluster's changes, and calls `send_turn` when the client is ready for an update."""
 
     feed: Feed | None = None
     viewer: Viewer | None = None
     group = channel_name = ""
-    _ends_with_login = False  # even where a visitor may read
+    _ends_with_login = False  # whether a logout closes the socket, even where a visitor may read
 
     def __init__(self) -> None:
         super().__init__()
@@ -53,6 +53,10 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
                 await close_channel(self.channel_layer, self.channel_name, self.group)
 
     async def connect(self) -> None:
+        """Accept the socket if its viewer may see the cluster, or else close it.
+
+        An accepted socket joins the cluster's group, gets a `hello`, and starts the tasks that send updates and poll.
+        """
         self.viewer = await self._identify_viewer()
         if self.viewer is None:
             await self.close()  # before accept: the handshake is answered with 403
@@ -74,19 +78,22 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         ]
 
     async def news(self, message: dict[str, Any]) -> None:
+        """Handle the group's message that the cluster has changed, by queuing an update in the feed."""
         self.changed_at = monotonic()
         if self.feed:
             self.feed.news(message["seq"])
 
     async def progress(self, message: dict[str, Any]) -> None:
+        """Handle the group's message with a cycle's partial scores, by queuing them in the feed."""
         self.changed_at = monotonic()
         if self.feed:
             self.feed.add_progress(message)
 
     async def unlogged(self, message: dict[str, Any]) -> None:
-        """A client has written outside the log, which only its watches show."""
+        """Ignore the group's message about a write outside the log, which only Kubernetes API watches show."""
 
     async def send(self, text_data: str | None = None, bytes_data: bytes | None = None, close: bool = False) -> None:
+        """Send a message. If the connection is closed, set `closed` instead of raising."""
         try:
             await super().send(text_data, bytes_data, close)
         except OSError:  # what ASGI servers raise for a closed connection
@@ -103,7 +110,10 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         await super().close(code, reason)
 
     async def _run_task(self, work: Callable[[Feed], Awaitable[None]], feed: Feed) -> None:
-        """Close the socket when a task fails, so that the browser reconnects instead of showing a frozen board."""
+        """Run `work`, and close the socket with a code for the error if it fails.
+
+        The browser then reconnects instead of showing a frozen board.
+        """
         try:
             await work(feed)
         except Stalled:
@@ -120,15 +130,20 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             await self.close(FAILED)
 
     async def _send_turns(self, feed: Feed) -> None:
+        """Call `send_turn` with a fresh status whenever the feed has an update that may be sent, until cancelled."""
         while True:
             await feed.turn()
             await self.send_turn(feed, await self._read_turn_status(feed))
 
     async def _read_turn_status(self, feed: Feed) -> Status:
+        """Return a status of this cluster that was read after the last change that this socket heard of."""
         return await self._read_status(self.changed_at, self.cluster_id)
 
     async def _poll_changes(self, feed: Feed) -> None:
-        """Poll for changes whose notification was lost, or that have none."""
+        """Poll until cancelled, and queue an update for a change whose notification was lost, or that has none.
+
+        Each poll also checks access, and calls `remind`.
+        """
         while True:
             await asyncio.sleep(POLL_SECONDS)
             status = await self._read_status(max(self.joined_at, monotonic() - POLL_SECONDS / 2))
@@ -145,21 +160,23 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             self.seen = seen
 
     def _is_outdated(self, status: Status) -> bool:
-        """Return whether the client needs an update although the cluster's head is the same."""
+        """Return whether the client needs an update although the cluster's head is the same. The default is False."""
         return False
 
     async def send_turn(self, feed: Feed, status: Status) -> None:
+        """Send the feed's pending update, or call `feed.skip()` if there is none. A subclass must implement this."""
         raise NotImplementedError
 
     async def remind(self) -> None:
-        """Called at each poll, to say which message is not acknowledged."""
+        """Do nothing. It is called at each poll, so that a subclass can tell of an unacknowledged message."""
 
     async def send_json(self, message: dict[str, Any]) -> None:
         await self.send(json.dumps(message, separators=(",", ":")))
 
     async def _read_status(self, after: float, cluster_id: int | None = None) -> Status:
-        """Return a status read after the monotonic time `after`. Raise if the cluster is
-        deleted or access is denied.
+        """Return a status read after the monotonic time `after`, of the cluster `cluster_id` or else of all.
+
+        Raises `PermissionDenied` if the viewer has lost access, and `Cluster.DoesNotExist` if its cluster is deleted.
         """
         status = await get_poller().read(after, cluster_id)
         if self.viewer not in status.allowed:
@@ -170,6 +187,10 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
 
     @database_sync_to_async  # type: ignore[untyped-decorator]
     def _identify_viewer(self) -> Viewer | None:
+        """Return who connects to which cluster, or None for a foreign origin or an unknown cluster.
+
+        Whether that viewer may see the cluster is checked later, with each status.
+        """
         headers = {name.decode("latin1"): value.decode("latin1") for name, value in self.scope["headers"]}
         host, client = headers.get("host", ""), (self.scope.get("client") or ("",))[0]
         if not access.is_same_origin(headers.get("origin", ""), host):

@@ -23,13 +23,13 @@ class Stalled(Exception):  # noqa: N818 - a state of the browser, not a server e
 class Feed:
     """The updates waiting to be sent to one browser. `seq` is the latest event that the browser has.
 
-    The channel layer adds updates, the browser acknowledges frames, and a single task sends them.
+    The channel layer adds updates, the browser acknowledges frames, and a single task sends them, each in a *turn*.
     """
 
     def __init__(self, seq: int, clock: Callable[[], float] = monotonic) -> None:
         self.seq = self.newest = seq
         self.progress: dict[str, Any] | None = None
-        self.touched = False
+        self.touched = False  # whether news is pending: a change of the log or the run state
         self.requested_at = float("-inf")  # when the run state was last set, as by a pause
         self._progress_due = self._news_due = 0.0
         self._clock = clock
@@ -39,39 +39,47 @@ class Feed:
         self._acknowledged.set()
 
     def news(self, seq: int) -> None:
+        """Queue an update to event `seq`. If that is not new, the run state has changed, which ends any `rest`."""
         if seq <= self.newest:  # only the run state has changed
             self._news_due, self.requested_at = 0.0, self._clock()
         self.newest = max(self.newest, seq)
         self.repeat_news()
 
     def repeat_news(self) -> None:
+        """Queue an update to the newest known event, and wake the sending task."""
         self.touched = True
         self._wake.set()
 
     def add_progress(self, progress: dict[str, Any]) -> None:
+        """Merge a cycle's partial scores into the pending ones, and wake the sending task.
+
+        Those of another cycle replace them. With none of this cycle pending, they wait for at least `PROGRESS_AFTER`.
+        """
         if self.progress is None or self.progress["cycle"] != progress["cycle"]:
             self._progress_due = max(self._progress_due, self._clock() + PROGRESS_AFTER)
         self.progress = merge_progress(self.progress, progress)
         self._wake.set()
 
     def acknowledge(self, seq: int | None = None) -> None:
-        """Record that the browser has rendered the last frame. `seq` is its latest event if
-        it fetched the state itself.
+        """Record that the browser has drawn the last frame, so that the next may be sent.
+
+        `seq` is the browser's latest event if it fetched the state itself.
         """
         if seq is not None and 0 <= seq <= self.newest:
             self.seq = seq
         self._acknowledged.set()
 
     async def turn(self) -> None:
-        """Wait until an update is pending and may be sent. Raise `Stalled` if the last frame
-        is not acknowledged in time.
+        """Wait until an update is due, the last frame is acknowledged, and the rate limit allows another.
+
+        Raises `Stalled` if the acknowledgement does not come in time.
         """
-        await self._something_due()
+        await self._wait_until_due()
         try:
             await asyncio.wait_for(self._acknowledged.wait(), ACK_DEADLINE)
         except TimeoutError:
             raise Stalled from None
-        await asyncio.sleep(self._delay())
+        await asyncio.sleep(self._take_token())
         self._wake.clear()
         self._acknowledged.clear()
 
@@ -85,19 +93,20 @@ class Feed:
         return span
 
     def take_progress(self) -> dict[str, Any] | None:
+        """Remove and return the pending progress, or None. The next is not due for `PROGRESS_EVERY` seconds."""
         progress, self.progress = self.progress, None
         self._progress_due = self._clock() + PROGRESS_EVERY
         return progress
 
     def rest(self, seconds: float) -> None:
-        """Hold back new events for so long. A change of the run state, such as a pause, is sent at once."""
+        """Hold back updates about new events for `seconds`. A change of the run state, such as a pause, ends that."""
         self._news_due = self._clock() + seconds
 
     def skip(self) -> None:
         """Stop waiting for an acknowledgement, because no frame was sent."""
         self._acknowledged.set()
 
-    async def _something_due(self) -> None:
+    async def _wait_until_due(self) -> None:
         """Wait until an update is due. State changes are due after any rest, and cycle progress after a short delay."""
         while True:
             await self._wake.wait()
@@ -109,7 +118,7 @@ class Feed:
                 await asyncio.wait_for(self._wake.wait(), left)
             self._wake.set()
 
-    def _delay(self) -> float:
+    def _take_token(self) -> float:
         """Take a token from the rate limiter's bucket, and return the seconds to wait before sending."""
         now = self._clock()
         self._tokens = min(BURST, self._tokens + (now - self._filled) * FRAMES_PER_SECOND)
@@ -119,7 +128,10 @@ class Feed:
 
 
 def merge_progress(held: dict[str, Any] | None, progress: dict[str, Any]) -> dict[str, Any]:
-    """Merge two progress messages of the same cycle, keeping the newer fields and all distinct cells and tasks."""
+    """Merge two progress messages of the same cycle, keeping the newer fields and all distinct cells and tasks.
+
+    Return `progress` alone if `held` is None or of another cycle.
+    """
     if held is None or held["cycle"] != progress["cycle"]:
         return progress
     cells = {_cell_key(cell): cell for cell in [*held["cells"], *progress["cells"]]}
@@ -128,4 +140,5 @@ def merge_progress(held: dict[str, Any] | None, progress: dict[str, Any]) -> dic
 
 
 def _cell_key(cell: dict[str, Any]) -> tuple[Any, ...]:
+    """Return what identifies a cell of a progress message: its range of nodes (Map), or its plugin (Reduce)."""
     return ("rows", *cell["rows"]) if "rows" in cell else ("algorithm", cell["algorithm"])

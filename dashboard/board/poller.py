@@ -23,7 +23,10 @@ _Result = TypeVar("_Result")
 
 
 async def read_on_thread(read: Callable[..., _Result], *arguments: Any) -> _Result:
-    """Call a function that reads the database, as a request would."""
+    """Call a function that reads the database on one of the board's threads, and return its result.
+
+    Meanwhile it counts towards the process's load, and logs' summaries are cached as during a request.
+    """
     ShareProcess.board_reads += 1
     try:
         with keep_summaries():
@@ -34,22 +37,17 @@ async def read_on_thread(read: Callable[..., _Result], *arguments: Any) -> _Resu
 
 @dataclass
 class Status:
-    """The result of one database poll.
+    """The result of one database poll. Clusters are keyed by ID."""
 
-    `heads` holds each cluster's latest event and run state. `allowed` holds the viewers that
-    may still see their cluster, and `live` the clusters that are in a live run.
-    `rights` and `stamps` are those of the viewers' frames. A poll of one cluster also has its `revision`.
-    """
-
-    heads: dict[int, tuple[Any, ...]]
-    allowed: set[Viewer]
-    live: set[int] = field(default_factory=set)
+    heads: dict[int, tuple[Any, ...]]  # each cluster's latest event and run state, from `describe_head`
+    allowed: set[Viewer]  # those who may still see their cluster, or whose cluster is gone
+    live: set[int] = field(default_factory=set)  # the clusters that are in a live run
     read_at: float = float("-inf")  # when the poll began, by `monotonic()`
     messages: dict[Hashable, "asyncio.Task[str]"] = field(default_factory=dict)  # that the poll's sockets share
     clusters: dict[int, Cluster] = field(default_factory=dict)
-    revision: str = ""
+    revision: str = ""  # from `read_revision`, and only in a poll of one cluster
     rights: dict[Viewer, Rights] = field(default_factory=dict)
-    stamps: dict[Viewer, str] = field(default_factory=dict)
+    stamps: dict[Viewer, str] = field(default_factory=dict)  # the stamp that each viewer's frame would have now
 
 
 class Poller:
@@ -61,9 +59,11 @@ class Poller:
         self._latest: dict[int | None, Status] = {}
 
     def add(self, viewer: Viewer) -> None:
+        """Include a socket's viewer in later polls."""
         self._viewers[viewer] += 1
 
     def remove(self, viewer: Viewer) -> None:
+        """Undo one `add`, and forget the status of the viewer's cluster if nobody else watches it."""
         self._viewers -= Counter([viewer])
         if all(other.cluster_id != viewer.cluster_id for other in self._viewers):
             self._latest.pop(viewer.cluster_id, None)
@@ -88,10 +88,12 @@ _pollers: WeakKeyDictionary[asyncio.AbstractEventLoop, Poller] = WeakKeyDictiona
 
 
 def get_poller() -> Poller:
+    """Return the poller of the running event loop, creating it if necessary."""
     return _pollers.setdefault(asyncio.get_running_loop(), Poller())
 
 
 def read_status(viewers: Collection[Viewer], cluster_id: int | None = None) -> Status:
+    """Read the viewers' clusters and rights from the database. `cluster_id` only selects the status's `revision`."""
     rows = Cluster.objects.select_related("mirror").filter(pk__in={viewer.cluster_id for viewer in viewers})
     clusters = {row.pk: correct_run_state(row) for row in rows.order_by()}
     heads = {pk: describe_head(row) for pk, row in clusters.items()}

@@ -16,12 +16,13 @@ _MAX_SKIPPED = 1_000  # steps
 
 
 def read_phase(request: HttpRequest) -> str:
-    """Return the phase after which the open cycle of a past event is to be shown, or ""."""
+    """Return `?upto=`, the phase after which a past event's open cycle is shown. It is "" without `?at=`."""
     phase = parse_phase(request.GET)
     return phase if request.GET.get("at") else ""
 
 
 def read_position(request: HttpRequest, cluster: Cluster) -> Position:
+    """Return the position in `?at=` and `?upto=`. The default is the latest event."""
     return Position(read_at_seq(request, cluster) or cluster.seq, read_phase(request))
 
 
@@ -37,6 +38,10 @@ def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 
 def find_target(request: HttpRequest, cluster: Cluster) -> tuple[int | None, str, bool]:
+    """Return the event and phase to which `?to=` leads, and whether that differs from the request's position.
+
+    The event is None for the latest state. `find_position` describes the query. Raises `Http404` for an invalid one.
+    """
     history = History(cluster, read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
     direction = request.GET.get("to", "end")
     if direction == "start":
@@ -60,6 +65,10 @@ def find_target(request: HttpRequest, cluster: Cluster) -> tuple[int | None, str
 
 
 def _go_forward(history: History, span_us: int, min_steps: int) -> Position:
+    """Return the position `min_steps` steps ahead, or further while the steps end within `span_us` of virtual time.
+
+    It stops at the end of the history, and after `_MAX_SKIPPED` steps.
+    """
     target, first_us = history.here, None
     for number, step in enumerate(islice(history.iterate_next_steps(), _MAX_SKIPPED), 1):
         if number < min_steps:

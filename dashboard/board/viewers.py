@@ -1,6 +1,6 @@
 """Who watches a cluster on a WebSocket, and with which rights.
 
-Django decides those. It is asked again only when a row that bears on its answer has changed.
+Django's permissions decide the rights, which are cached until a row that bears on them changes.
 """
 
 from collections.abc import Collection, Mapping
@@ -30,8 +30,8 @@ _DEFAULT_SESSION_ENGINE = "django.contrib.sessions.backends.db"
 
 class Viewer(NamedTuple):
     cluster_id: int
-    session_key: str
-    may_be_anonymous: bool
+    session_key: str  # "" if the session is not logged in
+    may_be_anonymous: bool  # whether it may read without a login
     is_demo_visitor: bool = False
 
 
@@ -75,11 +75,13 @@ def is_logged_in(session_key: str) -> bool:
 
 
 def _decide_access(reader: User | AnonymousUser, cluster_id: int) -> _Access:
+    """Ask Django whether the cluster is hidden from the reader, and which rights the reader has. Nothing is cached."""
     rights = Rights.of(reader, cluster_id) if reader.is_authenticated else Rights()
     return _Access(is_cluster_hidden(reader, cluster_id), rights)
 
 
 def _recall_access(readers: _Readers, clusters: Mapping[int, Cluster]) -> dict[Viewer, _Access]:
+    """Return each reader's access, from the cache unless a row that bears on it has changed."""
     digests = _digest_grants(readers, clusters)
     known = {digest: access for digest in digests.values() if (access := _decided.get(digest))}
     new = {digest: viewer for viewer, digest in digests.items() if digest not in known}
@@ -92,7 +94,7 @@ def _recall_access(readers: _Readers, clusters: Mapping[int, Cluster]) -> dict[V
 
 
 def _digest_grants(readers: _Readers, clusters: Mapping[int, Cluster]) -> dict[Viewer, bytes]:
-    """Viewers with equal digests have equal access."""
+    """Return for each viewer a digest of all that decides its access, so that equal digests mean equal access."""
     grants = load_grants({reader.pk for reader in readers.values() if reader.pk}, clusters.keys())
     digests = {}
     for viewer, reader in readers.items():
@@ -129,6 +131,7 @@ def _load_users(session_keys: set[str]) -> dict[str, User]:
 
 
 def _load_sessions(keys: set[str]) -> dict[str, dict[str, Any]]:
+    """Return the data of these sessions by key. An expired or unknown one is left out, or has no data."""
     if settings.SESSION_ENGINE == _DEFAULT_SESSION_ENGINE:
         return {session.session_key: session.get_decoded() for session in load_unexpired_sessions(keys)}
     engine = import_module(settings.SESSION_ENGINE)

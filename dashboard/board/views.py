@@ -17,10 +17,12 @@ from scheduler.models import Cluster
 
 @cluster_view
 def board(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Show the board, at the latest event or at `?at=`."""
     return show_board(request, cluster, read_at_seq(request, cluster))
 
 
 def show_board(request: HttpRequest, cluster: Cluster, at: int | None, **context: str) -> HttpResponse:
+    """Render the board with its first frame, at event `at` or, if None, the latest. `context` is for the template."""
     frame = present_first_frame(request, cluster, View("board", cluster.get_absolute_url(), at, read_phase(request)))
     clock = format_clock(frame["cluster"]["now_us"], cluster.start_us)
     return show(request, "board/board.html", "board", cluster, first_frame=frame, at=at, clock=clock, **context)

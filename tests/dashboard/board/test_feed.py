@@ -74,7 +74,7 @@ async def test_never_more_than_ten_frames_in_a_second():
     feed = Feed(0, clock=lambda: now)
     moments = []
     for _ in range(200):
-        delay = feed._delay()
+        delay = feed._take_token()
         now += delay
         moments.append(now)
     assert max(sum(1 for other in moments if start <= other < start + 1) for start in moments) <= 10
