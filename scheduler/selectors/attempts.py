@@ -90,7 +90,10 @@ class Attempt:
 
     @cached_property
     def errors(self) -> ScoreErrors:
-        """The errors collected during scoring, up to the phase that the cycle has reached."""
+        """The errors collected during scoring, up to the phase that the cycle has reached.
+
+        Reading it computes those scores. It is empty before Map, and unless the cycle continues after errors.
+        """
         found = self.cycle.score_errors
         if found is None or not self.scored or not self.shows("Map"):
             return ScoreErrors()
@@ -148,7 +151,10 @@ class Attempt:
 
 
 def recompute_attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] | None) -> Attempt:
-    """Run a fresh `cycle` up to the last phase logged in `record`, and return it as an `Attempt`."""
+    """Run a fresh `cycle` up to the last phase logged in `record`, or to its end if finished, as an `Attempt`.
+
+    For another scheduler's cycle, it filters every node, and selects the node that was really chosen.
+    """
     finished = record.decision is not None
     reached = len(PHASES) - 1 if finished else max(FIRST_SHOWN, _get_phase_index(record.phase))
     made = Attempt(cycle, record, reached, report or {})

@@ -17,8 +17,8 @@ def present_us(cluster: Cluster, now_us: int) -> int:
 def read_clock(cluster: Cluster, now_us: int) -> tuple[int, float]:
     """Return the cluster's current virtual time in µs and its clock rate in virtual seconds per real second.
 
-    `now_us` is the latest event's time. The rate is the run's speed, or higher while a slow-motion
-    run waits for a timer or a live run hurries.
+    `now_us` is the latest event's time. The rate is the run's speed, or higher while a slow-motion run waits for a
+    timer or a live run hurries. A paused cluster and a view of the past get that speed too, and not 0.
     """
     if not cluster.start_us and not hasattr(cluster, "at") and hasattr(cluster, "mirror") and cluster.mirror.synced:
         return max(now_us, int(cluster.mirror.synced.timestamp() * SECOND_US)), cluster.speed

@@ -132,7 +132,7 @@ def _explain_missing(state: Simulation, end: WorkloadSummary) -> str:
 def _explain_harm(state: Simulation, rows: list[Row]) -> str:
     """Return why the harmed workloads among `rows` lack pods: a partial gang, pods that are missing, or Pending ones.
 
-    Rows with preemptions are ignored. Return "" if no harmed workload is left.
+    The first of them decides which. Rows with preemptions are ignored. Return "" if no harmed workload is left.
     """
     ends = [row.edited for row in rows if row.is_harmed and row.edited and not row.preemptions]
     if not ends:

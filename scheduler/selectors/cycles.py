@@ -52,7 +52,7 @@ class CycleRecord:
 
 
 def cycle_record(cluster_id: int, number: int, up_to: int) -> CycleRecord | None:
-    """Return the record of cycle `number` as of event `up_to`, or None if it had not started."""
+    """Return the record of cycle `number` as of event `up_to`, even if undone, or None if it had not started."""
     return _build_records(cluster_id, store.events_of_cycle(cluster_id, number, up_to)).get(number)
 
 
@@ -154,7 +154,7 @@ def _find_cycles_of_deleted_pods(cluster_id: int, begun: Sequence[store.EventRow
 
 
 def cycle_records(cluster_id: int, numbers: Iterable[int | None], up_to: int) -> list[CycleRecord]:
-    """Return the records of the given cycles as of event `up_to`, newest first."""
+    """Return the records of those of the cycles that had started by event `up_to`, even if undone, newest first."""
     rows = Event.objects.filter(cluster_id=cluster_id, cycle__in=list(numbers), kind__in=CYCLE_KINDS, seq__lte=up_to)
     return sorted(_build_records(cluster_id, rows.order_by("seq")).values(), key=lambda record: -record.popped_seq)
 

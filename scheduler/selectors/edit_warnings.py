@@ -98,7 +98,7 @@ def list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
 
 
 def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], since: int = 0) -> list[str]:
-    """Return the distinct warnings that these edits have at event `seq`.
+    """Return the distinct warnings that these edits have at event `seq`. Without `edits`, there are none.
 
     An edit keeps the warning of its run. If it had no run, or a later edit may have repaired it, it is judged now, and
     so are the edits that a rerun has repeated. The forecasts of all edits from event `since` on count too.

@@ -136,7 +136,7 @@ class History:
             window *= 8
 
     def iterate_next_steps(self) -> Iterator[Step]:
-        """Yield the recorded steps after this position."""
+        """Yield the recorded steps after this position. From before `start`, the first leads there, without events."""
         if self.here.seq < self.start.seq:
             yield Step(self.start)
         if self.here.seq == self.end.seq:
@@ -150,7 +150,7 @@ class History:
         return next(self.iterate_next_steps(), None)
 
     def _find_boundary(self, seq: int) -> int:
-        """Return an event at or before `seq` after which no cycle or edit is under way."""
+        """Return an event at or before `seq` after which no cycle or edit is under way, or `start` if that is later."""
         started = self._find_newest("CycleStarted", seq)
         if started > self._find_newest("CycleFinished", seq):
             seq = started - 1

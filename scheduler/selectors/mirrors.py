@@ -92,7 +92,7 @@ def select_pending_pods(cluster: Cluster) -> QuerySet[Pod]:
 
 
 def count_pending_pods(cluster: Cluster) -> Counter[str]:
-    """Count the pods without a node by the cause that the real scheduler reported. There are few distinct causes."""
+    """Count the pods that await a node, by a label for why, such as "gated" or "insufficient_cpu"."""
     pods = select_pending_pods(cluster).order_by()
     causes: Counter[str] = Counter()
     for queue, message, number in pods.values_list("queue", "message").annotate(rows=Count("pk")):

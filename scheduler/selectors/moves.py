@@ -60,8 +60,9 @@ def list_moves(
 ) -> MovePage:
     """Return a page of the queue moves that match `wanted` as of event `up_to`, newest first.
 
-    The page holds the moves just above seq `after` if that is given, otherwise those below seq `before`. With
-    `reach`, at most that many events are searched, so a page can be short or empty although there are more moves.
+    The page holds the moves just above seq `after` if that is given, otherwise those below seq `before`. With `reach`,
+    at most that many events are searched, so a page can be short or empty although there are more moves. A filter by
+    pod ignores `reach`.
     """
     reach = up_to if reach is None or wanted.is_by_pod else reach  # a pod's moves have an index
     is_partial = reach < up_to  # then an empty page says nothing about the rest of the log

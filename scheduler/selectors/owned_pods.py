@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Iterator
 from functools import reduce
 from itertools import chain
 from operator import or_
+from typing import Any
 
 from django.db.models import Q, QuerySet, TextField
 from django.db.models.functions import Cast
@@ -53,7 +54,8 @@ def chunks(names: Collection[str]) -> Iterator[list[str]]:
 def list_created_workloads(cluster_id: int, head: int, key: ObjectKey, since: int) -> list[tuple[int, str, int]]:
     """Return the workloads that a UnitedDeployment created after event `since`, oldest first.
 
-    Each is (seq, subset, initial replicas). They are read from the log because the status reports them only later.
+    Each is (seq, subset, initial replicas). They are read from the log because the status reports them only later. Only
+    the last `_RECENT_EVENTS` events are searched.
     """
     added = _query_recent_creations(cluster_id, head, since)
     rows = (
@@ -72,7 +74,7 @@ def _query_recent_creations(cluster_id: int, head: int, since: int = 0) -> Query
     return Event.objects.filter(recent, cluster_id=cluster_id, kind="ObjectAdded")
 
 
-def _find_old_creations(cluster_id: int, head: int, key: ObjectKey) -> Iterator[tuple[str, Manifest]]:
+def _find_old_creations(cluster_id: int, head: int, key: ObjectKey) -> Iterator[tuple[str, dict[str, Any]]]:
     """Yield the key and the creation event's payload of each recently deleted pod named after a UnitedDeployment.
 
     Yield nothing if the log is so short that `_query_recent_creations` covers all of it.
@@ -150,7 +152,7 @@ def _map_current_pod_subsets(
 
 
 def find_bindings(cluster_id: int, head: int, pods: Iterable[str]) -> dict[str, list[tuple[int, str]]]:
-    """Map each pod, keyed like `Pod/default/web`, to the (seq, node) of each of its bindings, oldest first."""
+    """Map each pod that a cycle has bound, keyed like `Pod/default/web`, to its bindings' (seq, node), oldest first."""
     names, found = sorted(set(pods)), dict[str, list[tuple[int, str]]]()
     for first in range(0, len(names), BINDING_CHUNK):
         rows = Event.objects.filter(

@@ -61,7 +61,10 @@ def build_past_rows(cluster: Cluster, keys: Iterable[ObjectKey]) -> list[Any]:
 
 
 def rows_of(model: type[Model], cluster: Cluster) -> Any:
-    """Return the cluster's Node or Pod rows: a QuerySet for the present, or `PastRows` for an earlier event."""
+    """Return the cluster's Node or Pod rows: a QuerySet for the present, or `PastRows` for an earlier event.
+
+    Past rows are unsaved, cached and shared: do not modify them.
+    """
     if not is_past(cluster):
         return model._default_manager.filter(cluster=cluster)
     return PastRows(model, _get_cached_rows(cluster)[model])
@@ -146,7 +149,7 @@ def count_by_field(rows: QuerySet[Any] | PastRows, field: str) -> Counter[Any]:
 
 
 def matches(row: Any, wanted: Q) -> bool:
-    """Return whether an in-memory row satisfies the Django `Q` condition `wanted`."""
+    """Return whether an in-memory row satisfies the `Q` condition `wanted`, whose lookups must be in `_LOOKUPS`."""
     found = (matches(row, part) if isinstance(part, Q) else _matches_lookup(row, part) for part in wanted.children)
     answer = any(found) if wanted.connector == Q.OR and wanted.children else all(found)
     return answer != wanted.negated

@@ -185,7 +185,11 @@ def get_diagnoses(
 
 
 def diagnose_pods(simulation: Simulation, pods: Collection[Pod], observed_us: int = 0) -> dict[str, Diagnosis]:
-    """Return the diagnosis that the Problems page has for each of these pods, from a dry run that ends with them."""
+    """Return a diagnosis for every one of these pods by key, even one without a problem. Nothing is cached.
+
+    It may take a dry run, which can end once they are bound. Unlike Problems, it does not tell what edits have caused.
+    `observed_us` is when a mirror last saw its cluster, or 0.
+    """
     finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, focus=[pod.key for pod in pods], observed_us=observed_us)
     return {pod.key: finder.diagnose(pod) for pod in pods}
 

@@ -46,7 +46,8 @@ class Rejection:
     def decide(self, finder: ReasonFinder, pod: Pod) -> None:
         """Set `deciding` to the reason that keeps the pod Pending, if `finder` finds one, unless `is_decided`.
 
-        The stored rejections do not show it. Call this inside `store.reading`.
+        The stored rejections do not show it. Call this inside `store.reading`. It sets `is_decided`, unless `finder`
+        was exhausted and found nothing.
         """
         if not self.is_decided:
             could_try = not finder.is_exhausted

@@ -204,7 +204,10 @@ def _is_large(cluster: Cluster) -> bool:
 
 
 def find_next_pod(cluster: Cluster, seq: int) -> str | None:
-    """Return the pod whose cycle the step after event `seq` begins, or None if that step is of another kind."""
+    """Return the pod whose cycle the step after event `seq` begins, or None if that step is of another kind.
+
+    It is also None while a cycle is open, and at the end of a mirror's log or of an undone run.
+    """
     history = History(cluster, Position(seq))
     ahead = history.find_next_step()
     with store.reading(cluster.pk, seq) as state:
@@ -226,7 +229,10 @@ def _find_popped_pod(step: Step) -> str | None:
 
 
 def describe_finished_run(cluster: Cluster) -> str:
-    """Return sentences on how things stand in the cluster's latest state if nothing is left to step, or else ""."""
+    """Return sentences on how things stand in the cluster's latest state if nothing is left to step, or else "".
+
+    It may simulate on a copy to find that out.
+    """
     cluster = Cluster.objects.get(pk=cluster.pk)
     with store.reading(cluster.pk, cluster.seq) as state:
         outlook = _predict_step(cluster, state, _get_phase(state), by_phase=False)
@@ -234,7 +240,10 @@ def describe_finished_run(cluster: Cluster) -> str:
 
 
 def load_refused_steps(cluster: Cluster, after_seq: int) -> list[ScenarioStepPlayed]:
-    """Return the scenario steps and repeated edits that were refused after event `after_seq`, oldest first."""
+    """Return the scenario steps and repeated edits that were refused after event `after_seq`, oldest first.
+
+    Undone ones are included.
+    """
     rows = EventRow.objects.filter(cluster=cluster, seq__gt=after_seq, kind="ScenarioStepPlayed").order_by("seq")
     payloads = rows.values_list("payload", flat=True).iterator()
     return [msgspec.convert(payload, ScenarioStepPlayed) for payload in payloads if payload.get("refused")]

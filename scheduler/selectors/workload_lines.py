@@ -104,7 +104,8 @@ _baselines: LRUCache[tuple[object, ...], _Baseline] = LRUCache(
 def load_workload_lines(cluster: Cluster, log: EditLog, seq: int, end: RunEnd | None) -> WorkloadLines:
     """Return a line for each workload or bare pod, comparing it at event `seq` with itself before the latest change.
 
-    `log` has the edits at that event. Pass the `end` of the run if it has ended there.
+    Without a change, it is compared with the start, and in a mirror with the present. `log` has the edits at that
+    event. Pass the `end` of the run if it has ended there.
     """
     change = log.latest_change
     with reveal_values():  # no count depends on a sensitive value, and a masked state shares no work with the last one
