@@ -72,7 +72,8 @@ class Feed:
     async def turn(self) -> None:
         """Wait until an update is due, the last frame is acknowledged, and the rate limit allows another.
 
-        Raises `Stalled` if the acknowledgement does not come in time.
+        The caller must then send a frame or call `skip`, because the next turn awaits an acknowledgement. Raises
+        `Stalled` if that does not come in time.
         """
         await self._wait_until_due()
         try:
@@ -107,7 +108,10 @@ class Feed:
         self._acknowledged.set()
 
     async def _wait_until_due(self) -> None:
-        """Wait until an update is due. State changes are due after any rest, and cycle progress after a short delay."""
+        """Wait until an update is due. State changes are due after any rest, and cycle progress after a short delay.
+
+        It also returns if it is woken with nothing pending.
+        """
         while True:
             await self._wake.wait()
             left = (self._news_due if self.touched else self._progress_due) - self._clock()

@@ -41,6 +41,7 @@ def find_target(request: HttpRequest, cluster: Cluster) -> tuple[int | None, str
     """Return the event and phase to which `?to=` leads, and whether that differs from the request's position.
 
     The event is None for the latest state. `find_position` describes the query. Raises `Http404` for an invalid one.
+    Forward from the end of an undone run is the latest state.
     """
     history = History(cluster, read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
     direction = request.GET.get("to", "end")
@@ -67,7 +68,8 @@ def find_target(request: HttpRequest, cluster: Cluster) -> tuple[int | None, str
 def _go_forward(history: History, span_us: int, min_steps: int) -> Position:
     """Return the position `min_steps` steps ahead, or further while the steps end within `span_us` of virtual time.
 
-    It stops at the end of the history, and after `_MAX_SKIPPED` steps.
+    It takes one step even for a `min_steps` of 0. Once it has enough, it stops after a step without events, such as an
+    edit. It always stops at the end of the history, and after `_MAX_SKIPPED` steps.
     """
     target, first_us = history.here, None
     for number, step in enumerate(islice(history.iterate_next_steps(), _MAX_SKIPPED), 1):

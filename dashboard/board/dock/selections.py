@@ -57,7 +57,10 @@ def find_summary(state: SimulationState, key: ObjectKey) -> WorkloadSummary | No
 
 
 def list_selected_nodes(state: SimulationState, selection: Selected) -> list[Node]:
-    """Return the selected node, or the nodes of the zone or pool, by name. Raises `Invalid` for a pod or a workload."""
+    """Return the selected node, or the nodes of the zone or pool, sorted by name. There may be none.
+
+    Raises `Invalid` for a pod or a workload.
+    """
     if not selection.has_nodes:
         raise Invalid("must be a node, a zone or a pool", "selected")
     get_group = _NODE_GROUPS[selection.noun]
@@ -65,7 +68,7 @@ def list_selected_nodes(state: SimulationState, selection: Selected) -> list[Nod
 
 
 def find_label_selector(state: SimulationState, selection: Selected, nodes: Sequence[Node]) -> str:
-    """Return a label selector that matches exactly the nodes of a zone or a pool, or ""."""
+    """Return a label selector that matches exactly the `nodes` of a zone or a pool, or "", as always for one node."""
     if selection.noun == "node":
         return ""
     labels, names = nodes[0].labels, {node.name for node in nodes}

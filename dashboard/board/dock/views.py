@@ -117,7 +117,7 @@ def _build_room_url(cluster: Cluster, dock: Dock) -> str:
 def evict_anyway(request: HttpRequest, cluster: str) -> HttpResponseBase:
     """Finish the blocked drain of the posted `edit` with a further edit that ignores budgets, and redirect.
 
-    If that is not the latest edit, or no budget blocks it, only show an error.
+    If that is not the latest edit, or no budget blocks it, only show an error. It needs the permission to delete pods.
     """
     require_write_access(request, "scheduler.delete_pod", "pods")
     row = cluster_or_404(cluster)

@@ -16,7 +16,7 @@ from scheduler.selectors.past import rows_of
 
 
 def load_wait(cluster: Cluster, pod: Pod, *, is_diagnosed: bool) -> tuple[Wait, Statement]:
-    """Return why a pod waits, and the same text split into its first sentence and the rest.
+    """Return why a pod waits, and the same text as a `Statement`, whose `predicate` may be "".
 
     Without `is_diagnosed`, the reason comes only from the queue and the last attempt. With it, the pod page's diagnosis
     and the number of fitting nodes are added, which may take a dry run of the whole queue. Call this outside

@@ -45,7 +45,8 @@ def present_workload(
     """Return the dock of the workload or pod `key`. A pod that has an owner and does not wait gets its owner's dock.
 
     If the state lacks the pod, the dock is that of `drawn_owner`, the workload to which the picture assigns it. With
-    `cluster_id`, subsets and nodes have the colours and short names of that cluster's run.
+    `cluster_id`, subsets and nodes have the colours and short names of that cluster's run. For anything else that the
+    state lacks, the dock only says so.
     """
     pod = state.pod(format_name(key)) if key[0] == "Pod" else None
     if key[0] == "Pod" and pod is None:

@@ -39,7 +39,8 @@ def switch_draws(request: HttpRequest, cluster: str) -> HttpResponseBase:
 def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     """Render a comparison of the ends of Run with and without the edits from event `?since=` on, or else all edits.
 
-    If an edit cannot be forecast, redirect to the comparison of the states before and after the edits.
+    If an edit cannot be forecast, redirect to the comparison of the states before and after the edits. Without edits,
+    or if the forecast is undecided, the page only says so. If the simulation fails, answer 404.
     """
     log, since = get_edit_log(request, cluster, cluster.seq), read_number(request, "since", 0)
     edits = forecasts.list_edits_since(cluster, since, cluster.seq)

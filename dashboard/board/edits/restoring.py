@@ -41,7 +41,11 @@ def restore(cluster_id: int, target: str, seen_edit: int, actor: str) -> str:
 
 @transaction.atomic
 def move_start(cluster_id: int, seq: int | None) -> str:
-    """Make event `seq`, or else the latest, the start. Return a sentence about it. Raises `Refused`."""
+    """Make event `seq`, or else the latest, the start, offer Undo, and return a sentence about it.
+
+    It locks the cluster. An event within an edit stands for that edit's last. Raises `Refused` for a mirror or a
+    running cluster, and for an event that was undone or precedes the snapshot.
+    """
     check_writable(cluster_id)
     cluster = Cluster.objects.lock().get(pk=cluster_id)
     check_paused(cluster_id)

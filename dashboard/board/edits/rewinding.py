@@ -99,9 +99,10 @@ def _find_start(cluster: Cluster, at: int) -> int:
 
 
 def _answer_admin(request: HttpRequest, page: AdminPage, respond: _Respond) -> HttpResponseBase | None:
-    """Show or save an admin page at the event that the request names.
+    """Show or save an admin page at the event that the request names. A page without a past shows the latest state.
 
-    Return None if it names none, or the user may not use the admin. `respond` calls the view.
+    Return None if it names none, or the user may not use the admin. `respond` calls the view. Raises `PermissionDenied`
+    for a POST to a past state without `rewind`.
     """
     if not page.names_moment() or not may_use_admin(request.user):
         return None
@@ -176,10 +177,10 @@ def _keep_moment(response: HttpResponseBase, past: Cluster) -> HttpResponseBase:
 
 
 def _take_position(request: HttpRequest, cluster: Cluster) -> tuple[int, int]:
-    """Return the event to go back to and the latest event that the user saw.
+    """Return the event to go back to, and the latest event that the user saw, which without `rewind` is the cluster's.
 
-    Also set `request.past_cluster`, and remove the position from the query string, so that the view does not see it.
-    Raises `Http404` if the position is malformed or the log lacks that event.
+    Also set `request.past_cluster`, and remove the position and `settle` from the query string, so that the view does
+    not see them. Raises `Http404` if the position is malformed or the log lacks that event.
     """
     text = request.POST.get(_REWIND) or f"{request.GET['at']}-{cluster.seq}"
     at, head = map(parse_whole_number, text.partition("-")[::2])
@@ -205,7 +206,8 @@ def _save_edit(request: HttpRequest, cluster: Cluster, at: int, head: int, respo
     """Go back to event `at`, call the view so that its writes become an edit there, and return its response.
 
     A redirect leads to the latest state, or stays at `at` if nothing was saved. Raises `Refused`, as when `head` is no
-    longer the latest event.
+    longer the latest event. If the view's writes are not kept, its messages are replaced by "Nothing was changed.", and
+    the drawer gets JSON with no events.
     """
     response, has_written = HttpResponseBase(), False
 

@@ -17,7 +17,10 @@ from scheduler.services.accounts.access import may_write
 
 @cluster_view
 def show_forecast(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Render the forecast of the change that has the edits from event `since` to `until`, whatever has followed."""
+    """Render the forecast of the change that has the edits from event `since` to `until`, whatever has followed.
+
+    A missing forecast is computed, and saved if the user may write. Raises `Http404` without such an edit.
+    """
     since, until = read_number(request, "since", 0), read_number(request, "until", 0)
     edit = Edit.objects.filter(cluster=cluster, first_seq__range=(since, until), end_seq__lte=cluster.seq).last()
     if edit is None:

@@ -8,7 +8,7 @@ def diff_frames(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any
     """Return `{"parts": …}` with the parts of the `new` frame that differ from the `old` one.
 
     In the `nodes` of the stage and the picture, the `entries` of the run's list and the `lines` of the table, an
-    unchanged item is replaced by its index in the old list.
+    unchanged item is replaced by its index in the old list. A part that only `old` has is not mentioned.
     """
     parts = {name: part for name, part in new.items() if name not in old or old[name] != part}
     if parts.get("picture") and old.get("picture"):

@@ -173,7 +173,7 @@ class FrameConsumer(ClusterConsumer):
 
         With `progress`, it is the frame of the cycle that is being scored. No frame is sent if the page has it already,
         if it is outdated once built, or if a busy server drops it. For an event that is not in the log, `absent` is
-        sent.
+        sent, and the view is dropped. After a frame, the feed may be told to rest.
         """
         assert self.viewer is not None
         cluster, rights = status.clusters[self.cluster_id], status.rights[self.viewer]

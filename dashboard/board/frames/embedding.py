@@ -12,7 +12,10 @@ from scheduler.models import Cluster
 
 
 def present_first_frame(request: HttpRequest, cluster: Cluster, view: View) -> Frame:
-    """Return the lean frame to embed in a page's HTML, for the request's user. `cluster` may come from `as_of`."""
+    """Return the lean frame of `view` to embed in a page's HTML, for the request's user. It may lack slow parts.
+
+    Only `view.at` chooses the moment: a `cluster` from `as_of` is taken at its latest event.
+    """
     latest = copy(cluster)
     if vars(latest).pop("at", None):
         latest.seq = vars(latest).pop("head_seq")

@@ -9,9 +9,10 @@ from scheduler.what_if.run import Progress
 
 
 def complete_forecast(cluster: Cluster, bar: ForecastBar, *, can_write: bool, progress: Progress | None = None) -> None:
-    """Compute the forecast for the bar's edits and set `bar.forecast`, or set `bar.failure` if that fails.
+    """Compute the forecast for the bar's edits and set `bar.forecast`, or after a `PodiumError`, set `bar.failure`.
 
-    With `can_write`, the forecast is also saved with the last edit.
+    Without `progress`, a later edit or an undo aborts it with such an error, unless `cluster` is of a past event. With
+    `can_write`, the forecast is also saved with the last edit.
     """
     edit = bar.edits[-1]
     try:

@@ -13,9 +13,10 @@ MAX_OPENED = 8  # lanes; more would not fit the timeline
 
 
 def parse_view(query: QueryDict) -> View:
-    """Return the view that a query describes. Raises `Http404` for an invalid value.
+    """Return the view that a query describes. Raises `Http404` for an invalid page, path, phase or event number.
 
-    Whether the log has the events that it names is not checked.
+    Whether the log has those events is not checked. It ignores `upto` without `at`, an unprintable `pod`, and all but
+    the last `MAX_OPENED` open lanes.
     """
     page = query.get("page", "board")
     if page not in get_args(PageName):

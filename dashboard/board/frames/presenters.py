@@ -184,7 +184,10 @@ class FramePresenter:
         return self.view.page == "board" or self.view.opened is not None
 
     def _play_forecast(self) -> None:
-        """Complete the bar's forecast if the status line awaits it, and then forget the cached line and steps."""
+        """Complete the bar's forecast if the status line awaits it, and then forget the cached line and steps.
+
+        The forecast is saved if the user may change the cluster.
+        """
         with keep_rows():
             if self.bar is None or not self.line.awaits_forecast:
                 return

@@ -13,7 +13,10 @@ from scheduler.services.writing.notifications import publish
 
 @cluster_view
 def get_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the frame of a view, or of the position `?to=` from it. Answer 204 if its stamp is still `?unless=`."""
+    """Return JSON with the `frame` of a view, or of the position `?to=` from it, and whether that `has_moved`.
+
+    Answer 204 if the stamp is still `?unless=`, even with `?to=`.
+    """
     view = parse_view(request.GET)._replace(at=read_at_seq(request, cluster))
     rights = Rights.of(request.user, cluster.pk)
     stamp = build_stamp(read_revision(cluster), rights)

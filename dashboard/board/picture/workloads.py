@@ -98,6 +98,7 @@ def index_confined_workloads(state: SimulationState, nodes: Sequence[PictureNode
     """Return, for each zone, the largest workloads that run only there, without DaemonSets.
 
     Pods on nodes that are down do not count. The result is {} if there is no such workload, or fewer than two zones.
+    Otherwise every zone has an index, which may be empty.
     """
     zones = sorted({node.zone for node in nodes if not node.joins_us} - {""})
     if len(zones) < 2:

@@ -89,7 +89,8 @@ _past_frames: LRUCache[tuple[Any, ...], FrameSnapshot] = LRUCache(CACHE_SIZE, _m
 def load_frame_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: str = "") -> FrameSnapshot:
     """Return the snapshot at event `seq`, cached. Raise `LookupError` if the event is not in the log.
 
-    With `phase`, an open cycle is shown as it would be after that phase.
+    With `phase`, an open cycle is shown as it would be after that phase, and nothing is cached. With `is_past`, a new
+    snapshot goes to a separate cache, and a cached one gets what the user's own scheduler has reported since.
     """
     # All users and sockets share it. It has queues, nodes and scores, none of which reads a sensitive value.
     with reveal_values():
@@ -225,7 +226,7 @@ def describe_run_target(cluster: Cluster) -> list[Until]:
 
 
 def find_other_scheduler_pods(simulation: Simulation) -> list[OtherSchedulerPods]:
-    """Return the pending pods whose scheduler has no profile here, grouped by scheduler, largest group first."""
+    """Return the number and the first few of the pending pods of each scheduler without a profile here, most first."""
     queue, known = simulation.queue, len(simulation.cluster.pods)
     if len(simulation.pods) == known + len(queue) + len(queue.in_flight):
         return []

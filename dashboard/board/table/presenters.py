@@ -44,7 +44,8 @@ class TableFacts(NamedTuple):
 def present_table(state: Simulation, lines: Sequence[WorkloadLine], facts: TableFacts) -> WorkloadTable:
     """Return the table of these lines, the most notable first, with their counts and the namespaces' policies.
 
-    `state` is the one that the lines' `after` describes. A line without a problem or a rule's status is cached.
+    Lines beyond `_MAX_LINES` are only counted. `state` is the one that the lines' `after` describes. A line without a
+    problem or a rule's status is cached.
     """
     families = get_families(state).by_owner
     labels = recall_labels(tuple([line.owner for line in lines]))

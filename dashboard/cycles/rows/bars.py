@@ -93,7 +93,7 @@ def _describe_pod(pod: PodInfo, resources: tuple[str, ...], style: int) -> BarPo
 
 
 def measure_free(bar: PodBar) -> list[int]:
-    """Return what is left of each resource. It is negative on a node that has shrunk under its pods."""
+    """Return what is left of each resource after all the bar's pods, even nominated ones. It may be negative."""
     return [whole - sum(pod["amounts"][at] for pod in bar["pods"]) for at, whole in enumerate(bar["allocatable"])]
 
 

@@ -100,7 +100,10 @@ def assemble_view(
     settings: Settings | None = None,
     styles: OwnerStyles | None = None,
 ) -> RowsView:
-    """Return a view of the selected rows, without a cycle or a step. `styles` has the run's short names."""
+    """Return a view of the selected rows, without a cycle or a step. `styles` has the run's short names.
+
+    With `settings`, it has a `cluster_version` if that is not the version of `behavior`.
+    """
     leading = [build_row(row) for row in selection.rows]
     groups = [_present_group(group, query, build_row) for group in selection.groups if group.rows]
     short_names = (styles or OwnerStyles()).shorten_nodes([info.name for info in nodes])

@@ -100,7 +100,7 @@ def _select_leading(results: Results, row_of: Mapping[str, int], chosen: str) ->
 
 
 def _group_rejected(results: Results, row_of: Mapping[str, int]) -> list[Group]:
-    """Group the rejected nodes by their reported reason, the largest group first and the rarest reasons together."""
+    """Group the rejected nodes by reported reason, largest first. A last group, which may be empty, has the rarest."""
     by_reason: dict[str, list[int]] = {}
     for node, rejection in results.verdicts.items():
         if rejection:
@@ -112,7 +112,8 @@ def _group_rejected(results: Results, row_of: Mapping[str, int]) -> list[Group]:
 def _sample_nodes(results: Results, ranked: list[str]) -> set[str]:
     """Return the nodes whose scores the page needs to say what decided, and whether a total is missing.
 
-    Those are the best two, the last, and for each column the best one that differs from the first.
+    Those are the best two, the last, and for each column the best one that differs from the first. The set also has ""
+    if a column has no such node.
     """
     sample = {*ranked[:2], *ranked[-1:]}
     for column in results.columns.values():

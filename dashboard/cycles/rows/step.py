@@ -77,7 +77,7 @@ def load_changed_rows(
     """Return the nodes' rows at event `seq`, with what the last step changed.
 
     Return None if that step belongs to `cycle`, the latest one. With None for `cycle`, there are always rows, and they
-    may have a `next_cycle`.
+    may have a `next_cycle`. Where no step precedes, the view lacks the key `changes`.
     """
     if cycle and seq in (cycle["popped_seq"], cycle["finished_seq"]):
         return None

@@ -112,7 +112,10 @@ def _measure_shortage(cycle: Cycle, resource: str) -> Int64Array:
 
 
 def group_rejected(attempt: Attempt) -> list[Group]:
-    """Group the rejected nodes by what their first failing filter said, the largest group first."""
+    """Group the rejected nodes by what their first failing filter said, the largest group first.
+
+    A last group, which may be empty, has the rarest reasons.
+    """
     by_reason: dict[str, tuple[Status, list[int]]] = {}
     for rule, status, rows in attempt.rule_groups:
         by_reason.setdefault(rule or summarize_status(status), (status, []))[1].extend(rows)

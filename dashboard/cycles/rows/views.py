@@ -23,7 +23,7 @@ _MAX_ROWS = 200
 
 
 def read_row_query(request: HttpRequest) -> RowQuery:
-    """Read `?q=` (part of a name), `?node=` (nodes to list first), `?group=` and `?limit=`."""
+    """Read `?q=` (part of a name), `?node=` (nodes to list first), `?group=` and `?limit=` (cut to `_MAX_ROWS`)."""
     limit = min(_MAX_ROWS, read_number(request, "limit", MAX_UNGROUPED))
     return RowQuery(request.GET.get("q", "").strip(), request.GET.getlist("node"), request.GET.get("group", ""), limit)
 
