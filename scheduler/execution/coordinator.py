@@ -69,7 +69,7 @@ def preview_phase(
     """Run an open cycle up to the phase `until` (Map or Reduce) without deciding, and save its execution report.
 
     This serves stepping by phase. Scores are not logged, so finishing the cycle computes them again. A cycle that needs
-    no scoring gets no report.
+    no scoring gets no report. A `PluginError` in scoring is ignored.
     """
     recorder = Recorder()
     reporter = ProgressReporter(cycle.number, recorder.report, observe, quiet)

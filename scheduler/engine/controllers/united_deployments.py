@@ -55,7 +55,8 @@ The annotations are `podium.dev/fail-create`, `podium.dev/fail-delete` and `podi
 def reconcile_united_deployment(state: SimulationState, key: ObjectKey, workload: UnitedDeployment) -> int:
     """Reconcile a UnitedDeployment. Return the delay in µs until its next reconcile, or 0 if none is needed.
 
-    Raises ReconcileFailed if the reconcile ends with an error.
+    One that is being deleted is left alone. Raises ReconcileFailed if the reconcile ends with an error, after applying
+    its actions so far, and Invalid where `reconcile` does.
     """
     if workload.metadata.deletion_timestamp is not None:
         return 0
@@ -79,6 +80,7 @@ def preview_reconcile(
     """Preview a reconcile without changing anything, and return the decoded UnitedDeployment with the result.
 
     The preview is for now, or for `at_us` assuming that nothing else happens. It also works while controllers are off.
+    Raises SubsetsUnreadable, and Invalid where `reconcile` does.
     """
     ud = united.decode(msgspec.to_builtins(workload))
     owners = owners_of(state, key[1])
@@ -210,7 +212,10 @@ def _create_workload(state: SimulationState, kind: WorkloadKind, namespace: str,
 
 
 def _delete_workloads(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -> None:
-    """Delete workloads of the UnitedDeployment `key` gracefully, skipping the deletions that are marked as failed."""
+    """Delete workloads of the UnitedDeployment `key` gracefully, skipping the deletions that are marked as failed.
+
+    Raises if a policy denies one.
+    """
     for old in deletes:
         if not old.failed:
             check_deletion(state, (old.kind.label, key[1], old.workload))
@@ -218,7 +223,10 @@ def _delete_workloads(state: SimulationState, key: ObjectKey, deletes: Iterable[
 
 
 def _update_workload(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> None:
-    """Validate and write a workload update. As in the API server, an update that changes nothing is skipped."""
+    """Validate and write a workload update. As in the API server, an update that changes nothing is skipped.
+
+    Raises if it is invalid or a policy denies it.
+    """
     metadata = manifest["metadata"]
     key = kind.label, metadata.get("namespace") or "default", metadata["name"]
     old = state.cluster.get(*key)

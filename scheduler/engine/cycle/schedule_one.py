@@ -148,7 +148,10 @@ class Cycle(CycleContext):
         return self
 
     def with_profile(self, profile: Profile) -> Cycle:
-        """Return a new, unstarted cycle that differs from this one only in its profile."""
+        """Return a new, unstarted cycle that differs from this one only in its profile.
+
+        It keeps this one's `percentage`, whatever the new profile says.
+        """
         other = Cycle(
             self.snapshot,
             profile,
@@ -178,7 +181,10 @@ class Cycle(CycleContext):
     # --- PreFilter ----------------------------------------------------------------------------------------------------
 
     def pre_filter(self) -> None:
-        """Run the PreFilter plugins. Each may skip its own Filter, restrict the candidate nodes or reject the pod."""
+        """Run the PreFilter plugins. Each may skip its own Filter, restrict the candidate nodes or reject the pod.
+
+        An error is not raised, but recorded with `fail`.
+        """
         if error := self.line_up.fault or self.asked.fault:
             self.fail("PreFilter", error)
             return
@@ -190,7 +196,10 @@ class Cycle(CycleContext):
     # --- Filter -------------------------------------------------------------------------------------------------------
 
     def filter(self) -> None:
-        """Run the Filter plugins to find the feasible nodes, unless PreFilter rejected the pod or failed."""
+        """Run the Filter plugins to find the feasible nodes, unless PreFilter rejected the pod or failed.
+
+        An error is not raised, but recorded with `fail`.
+        """
         if self.error or not self.pre_filter_status.is_success or not len(self.snapshot):
             return
         try:
@@ -226,7 +235,10 @@ class Cycle(CycleContext):
             self.score_feasible()
 
     def score_feasible(self) -> None:
-        """Run PreScore and set up `scoring`, even for a single feasible node, whose scores are only for display."""
+        """Run PreScore and set up `scoring`, even for a single feasible node, whose scores are only for display.
+
+        An error is not raised, but recorded with `fail`.
+        """
         try:
             self.scoring = prepare_scoring(self)
         except PluginError as problem:
@@ -486,9 +498,9 @@ def run_post_filters(cycle: Cycle) -> PostFilterResult:
 
 
 def prepare_scoring(cycle: Cycle) -> Scoring | None:
-    """Run the PreScore plugins and return the scoring inputs, or None if one returns an error status.
+    """Run the PreScore plugins and return the scoring inputs. The skipped Score plugins are recorded on the cycle.
 
-    May raise PluginError.
+    If one returns an error status, fail the cycle and return None. May raise PluginError.
     """
     cycle.skipped_scores += cycle.asked.no_score
     if not _run_pre_scores(cycle):
@@ -568,7 +580,10 @@ def _build_unschedulable_decision(cycle: Cycle) -> Decision:
 
 
 def format_fit_error(cycle: Cycle, diagnosis: FilterFailures, *, post_filter: bool = True) -> str:
-    """Return the `0/N nodes are available: …` message for a cycle. `post_filter` appends PostFilter's message."""
+    """Return the `0/N nodes are available: …` message for a cycle. `post_filter` appends PostFilter's message.
+
+    In 1.16 and 1.17 it does not. For a feature that is not simulated, return PreFilter's message instead.
+    """
     if cycle.unsupported_feature:
         return cycle.pre_filter_status.message
     if cycle.profile.behavior.is_classic:

@@ -114,9 +114,11 @@ class QueueControl:
         new: KubernetesObject | None,
         accept: Callable[[Pod], bool] | None = None,
     ) -> None:
-        """Requeue every unschedulable pod that a cluster event may have made schedulable.
+        """Requeue every unschedulable or gated pod that, by the queueing hints, a cluster event may help.
 
-        `accept` can restrict the pods.
+        `accept` can restrict the pods. The event is also recorded for in-flight pods. Nothing happens if no plugin has
+        registered for it.
+
         Upstream: `MoveAllToActiveOrBackoffQueue`.
         """
         if not self.hints.is_of_interest(event):
@@ -214,7 +216,8 @@ class QueueControl:
     def _to_active(self, pod: Pod, entry: Entry, source: str, cause: str, hint: str = "") -> str:
         """Move a pod from the queue `source` to activeQ, unless a PreEnqueue plugin gates it. Return its new queue.
 
-        `cause` is the label of the cluster event, and `hint` the plugin whose queueing hint decided.
+        If pods can be popped from backoffQ, those plugins do not run again at the end of a backoff. `cause` is the
+        label of the cluster event, and `hint` the plugin whose queueing hint decided.
         """
         if not (self.queue.settings.pop_from_backoff and cause == BACKOFF_COMPLETE):
             entry = self._pre_enqueue(pod, entry)
@@ -258,10 +261,10 @@ class QueueControl:
     # --- decisions ----------------------------------------------------------------------------------------------------
 
     def _pre_enqueue(self, pod: Pod, entry: Entry) -> Entry:
-        """Run the PreEnqueue plugins, and return the entry with `gating_plugin` set to the first that rejects the pod,
-        or cleared.
+        """Run the PreEnqueue plugins, and return the entry with the first that rejects the pod as `gating_plugin`.
 
-        The plugin that gated the pod last runs first.
+        That plugin also joins `unschedulable_plugins`. If none rejects it, the gate is cleared. The plugin that gated
+        the pod last runs first.
         """
         gates = self.gates.get(pod.spec.scheduler_name or "default-scheduler", ())
         for name, gate in (

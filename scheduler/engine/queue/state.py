@@ -128,7 +128,7 @@ class SchedulingQueue:
     # --- changing: one method per event -------------------------------------------------------------------------------
 
     def put(self, pod: Pod, entry: Entry, place: str) -> None:
-        """Add a pod to the queue named `place`, and remove it from its previous queue."""
+        """Add a pod to the queue named `place`, and remove it from its previous queue. Only `done` ends an attempt."""
         queued = self._waiting.get(pod.key)
         if queued is None:
             queued = self._waiting[pod.key] = QueuedPod(pod, entry, place, by_name=bool(self.settings.keyed_draws))

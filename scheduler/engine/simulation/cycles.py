@@ -29,9 +29,10 @@ from scheduler.engine.state.termination import preempt_pod
 
 
 def pop(state: SimulationState, command: PopPod | Schedule) -> None:
-    """Start a cycle for the next queued pod, unless a cycle is already open. Terminating pods are skipped.
+    """Play the carried edits that are due, and start a cycle for the next queued pod, if any, unless one is open.
 
-    Raises Refused if the pod's profile enables a plugin that is unavailable.
+    A terminating pod's cycle ends at once with an error, and the next pod is popped. Raises Refused if the pod's
+    profile enables a plugin that is unavailable.
     """
     play_due_edits(state)  # an undo can leave one due
     while state.open_cycle is None and (head := state.queue.head()) is not None:
@@ -100,7 +101,8 @@ def fail_pods(state: SimulationState, command: FailPods) -> None:
 def _finish(state: SimulationState, decision: Decision) -> None:
     """End the open cycle with a decision: bind the pod, or else requeue it and preempt any victims.
 
-    The clock first advances to the end of the cycle. A decision that can no longer be applied becomes an error.
+    The clock first advances to the end of the cycle. A decision that can no longer be applied becomes an error. Carried
+    edits that are due are played last.
     """
     opened = state.get_open_cycle()
     pass_time(state, max(state.now_us, opened.popped_us + state.settings.cycle_us))

@@ -121,7 +121,7 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
     """Reconcile one workload or run one autoscaler, and schedule its next reconcile if one is needed.
 
     An error is recorded as a Warning event on the workload and retried with backoff, so that a malformed workload
-    cannot stop the simulation.
+    cannot stop the simulation. Only one that has left the state inconsistent is raised.
     """
     failures = state.work.failures.get(key, 0)
     state.emit(Reconciled(*key))
@@ -140,7 +140,10 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
 
 
 def find_denial(state: SimulationState, key: ObjectKey) -> Denied | None:
-    """Return the error of an admission policy that denies a write of the workload's next reconcile, or None."""
+    """Return the error of an admission policy that denies a write of the workload's next reconcile, or None.
+
+    The reconcile runs on a fork, and any other error gives None.
+    """
     if not has_policies(state) or state.owners is None:
         return None
     try:
@@ -153,7 +156,11 @@ def find_denial(state: SimulationState, key: ObjectKey) -> Denied | None:
 
 
 def _run_controller(state: SimulationState, key: ObjectKey) -> int:
-    """Run the controller or autoscaler for `key` once. Return the delay in µs until its next run, or 0 for none."""
+    """Run the controller or autoscaler for `key` once. Return the delay in µs until its next run, or 0 for none.
+
+    A workload that is being deleted and awaits its dependents only continues that. Another is first kept within its
+    HPA's bounds.
+    """
     if key[0] == OPERATOR:
         replace_deleted_pods(state)
         return 0

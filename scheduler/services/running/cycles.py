@@ -42,14 +42,17 @@ class Stepped:
 
 
 def cycle_step(cluster_id: int, actor: str = "") -> Stepped | None:
-    """Finish the open scheduling cycle, or else run one for the next pod. Return None if no pod can be popped now."""
+    """Finish the open scheduling cycle, or else run one for the next pod. Return None if no pod can be popped now.
+
+    The events are committed. Raises `Refused`, as for a mirror or a busy cluster.
+    """
     return _step_with_retries(cluster_id, lambda: _step(cluster_id, actor))
 
 
 def cycle_step_phase(cluster_id: int, actor: str = "", stops: Sequence[str] = PHASES) -> Stepped | None:
     """Advance the open cycle to its next phase in `stops`, finishing it after the last, or else pop the next pod.
 
-    Return None if no pod can be popped now.
+    Return None if no pod can be popped now. It commits and raises as `cycle_step` does.
     """
     return _step_with_retries(cluster_id, lambda: _step_phase(cluster_id, actor, stops))
 
@@ -106,7 +109,10 @@ def _send_progress(cluster_id: int, progress: Progress) -> None:
 
 
 def find_next_phase(phase: str, cycle: Cycle, stops: Sequence[str]) -> str:
-    """Return the first of `stops` that follows `phase` in this cycle, or "" if it only remains to finish the cycle."""
+    """Return the first of `stops` that follows `phase` in this cycle, or "" if it only remains to finish the cycle.
+
+    It runs the cycle's filters, which decide the phases.
+    """
     phases = phases_of(cycle)
     place = phases.index(phase) + 1 if phase in phases else len(phases)
     return next((name for name in phases[place:] if name in stops), "")

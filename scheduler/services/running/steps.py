@@ -22,7 +22,7 @@ def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> in
     """Run one cycle or, if no pod can be popped, advance to the next visible change, such as a reconcile.
 
     With `by_phase`, a cycle advances by one of `MAIN_PHASES`. Return the number of the last event, or None if nothing
-    is left to do.
+    is left to do. The events are committed. Raises `Refused`, as for a mirror or a busy cluster.
     """
     stepped = cycle_step_phase(cluster_id, actor, MAIN_PHASES) if by_phase else cycle_step(cluster_id, actor)
     if stepped is not None:

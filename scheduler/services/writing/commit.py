@@ -101,12 +101,14 @@ def write(
 ) -> Committed:
     """Call `decide` on the cluster's latest state and commit the events that it returns, retrying after a conflict.
 
-    If the cluster is running at a set speed, its virtual clock is first advanced to the present. `by_run` marks the
-    runner's own writes, which set the time themselves and yield to other writers. `tell=False` skips notifying
-    browsers, for when another write follows at once. `is_step` means that the simulation only advances, so a demo
-    cluster stays marked as a demo, and no edit is recorded. `is_drain`, `purpose` and `session` are stored with the
-    edit. `also` is called in the transaction that stores the events. `is_reset` spares the search for steps that an
-    edit would interrupt. Raises `ReadOnly`, `Busy`.
+    It asks the runner to wait and, outside a transaction, holds this process's write lock for the cluster. If the
+    cluster is running at a set speed, its virtual clock is first advanced to the present.
+
+    `by_run` marks the runner's own writes, which set the time themselves and yield to other writers. `tell=False` skips
+    notifying browsers, for when another write follows at once. `is_step` means that the simulation only advances, so a
+    demo cluster stays marked as a demo, and no edit is recorded. `is_drain`, `purpose` and `session` are stored with
+    the edit. `also` is called in the transaction that stores the events, so not if there are none. `is_reset` spares
+    the search for steps that an edit would interrupt. Raises `ReadOnly`, `Busy`.
     """
     if not by_run:  # a mirror is never set to run
         check_writable(cluster_id)
@@ -193,7 +195,8 @@ def _write_once(
     """Make one attempt at `write`: decide, store the events, cache the state and notify browsers.
 
     For an edit, `mark` records it in the same transaction, and `interrupts` says whether it interrupts a run. Raises
-    `_ConflictError` if another writer came first.
+    `_ConflictError` if another writer came first. Inside a caller's transaction, the checkpoint and the notification
+    wait for its commit.
     """
     present_us = None if by_run else live_clock.present_us(cluster_id)
     identity, simulation = store.borrow(cluster_id)

@@ -45,7 +45,8 @@ def publish(cluster_id: int, seq: int, events: Sequence[Event] | None = None, *,
     """Notify the cluster's websocket clients that its log has reached event `seq`, and wake the runner.
 
     With the `events` that end there, the message says which kinds have changed, so that watches of other kinds need not
-    look. `is_edit` keeps a busy server from dropping the frame. Inside `hold_news`, the message waits.
+    look. `is_edit` keeps a busy server from dropping the frame. Inside `hold_news`, the message waits. If the broker
+    fails, it is lost, and nothing is raised.
     """
     message: dict[str, Any] = {"type": "news", "cluster": cluster_id, "seq": seq}
     if is_edit:

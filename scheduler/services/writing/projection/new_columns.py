@@ -38,7 +38,8 @@ def has_pending_rebuilds() -> bool:
 def fill_new_columns(plan: Iterable[tuple[Migration, bool]]) -> None:
     """Rebuild the clusters whose rows were outdated by these migrations, or by those of an interrupted `migrate`.
 
-    While migrations remain to be applied, it only warns. A cluster that fails is logged and skipped.
+    Their checkpoints are upgraded too. While migrations remain to be applied, it only marks them and warns. A cluster
+    that fails is logged and skipped.
     """
     request_rebuilds(plan)
     if not has_pending_rebuilds():

@@ -70,7 +70,8 @@ def build_all_rows(cluster_id: int, simulation: Simulation, seq: int, later: Seq
 def rebuild(cluster_id: int, *, keeps_stray_rows: bool = False) -> int:
     """Rebuild the cluster's head and tables from its log, blocking other writers. Return the latest event number.
 
-    Stray rows are those of objects that the log does not have. Raises `DeletionRefused` if one is protected.
+    It deletes the cluster's `SnapshotAnalysis`, and starts a log if there is none. Unless `keeps_stray_rows`, it
+    deletes the rows of objects that the log does not have, and raises `DeletionRefused` if one is protected.
     """
     with write_atomically():
         cluster = Cluster.objects.lock().get(pk=cluster_id)
@@ -121,7 +122,10 @@ def _read_head(cluster_id: int) -> dict[str, dict[str, Any]]:
 
 
 def differences(cluster_id: int) -> list[str]:
-    """Return one line for each row that differs from what the event log implies, without changing the tables."""
+    """Return one line for each row, including the cluster's own, that differs from what the event log implies.
+
+    It locks the cluster, rebuilds its tables and rolls that back, so writers wait meanwhile.
+    """
     with hold_deletions():
         before = _read_head(cluster_id) | snapshot(cluster_id)
         rebuild(cluster_id)

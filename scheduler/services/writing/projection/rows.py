@@ -17,7 +17,10 @@ Row = Node | Pod | UnitedDeployment | KubeObject
 
 
 def object_row(cluster_id: int, key: ObjectKey, manifest: dict[str, Any], seq: int, at_us: int) -> Row:
-    """Build an unsaved row for an object. The caller fills in a pod's queue status and a node's resource usage."""
+    """Build an unsaved row for an object. The caller fills in a pod's queue status and a node's resource usage.
+
+    `seq` is the event that last changed it, and `at_us` its creation time if the manifest has none.
+    """
     table, columns = object_columns(key, objects.decode(key[0], manifest), manifest, seq, at_us)
     return table(cluster_id=cluster_id, manifest=manifest, **columns)
 
@@ -25,7 +28,10 @@ def object_row(cluster_id: int, key: ObjectKey, manifest: dict[str, Any], seq: i
 def object_columns(
     key: ObjectKey, value: objects.KubernetesObject, manifest: dict[str, Any], seq: int, at_us: int
 ) -> tuple[type[Row], dict[str, Any]]:
-    """Return an object's model class and column values, except for the manifest and the cluster."""
+    """Return an object's model class and columns for `object_row`, without the manifest and the cluster.
+
+    Texts are cut to their columns' lengths.
+    """
     kind, namespace, name = key
     common: dict[str, Any] = {
         "name": name,
@@ -69,7 +75,10 @@ def replicas_of(manifest: dict[str, Any]) -> int:
 
 
 def apply_scheduling_patch(manifest: dict[str, Any], patch: Patch) -> dict[str, Any]:
-    """Return a copy of a pod's manifest with its binding or nomination applied."""
+    """Return a copy of a pod's manifest with its binding or nomination applied.
+
+    A binding also sets the start time, and the phase, which is Running unless the patch has another.
+    """
     spec, status = dict(manifest.get("spec") or {}), dict(manifest.get("status") or {})
     if node := patch.get("node"):
         spec["nodeName"] = node
