@@ -6,6 +6,7 @@ from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import list_unblocked_drains
+from scheduler.engine.state.stopping import is_orphaned
 
 DRAIN_FAILURE = "gave up on a pod that had more than one disruption budget, or that a policy protected."
 
@@ -91,7 +92,8 @@ def describe_blocked_drains(simulation: Simulation) -> str:
 def _describe_next_work(simulation: Simulation) -> str:
     due_us, timer = simulation.work.next_us(), simulation.node_timers.find_next()
     if timer is not None and timer.action in ("stop", "evict"):
-        verb = "stops" if timer.action == "stop" else "is evicted"
+        is_left = is_orphaned(simulation, simulation.pods[timer.pod])
+        verb = "stops" if timer.action == "stop" else "is deleted" if is_left else "is evicted"
         return f" A pod {verb} in {age(timer.due_us - simulation.now_us)}."
     return "" if due_us is None else f" Next reconcile in {age(due_us - simulation.now_us)}."
 

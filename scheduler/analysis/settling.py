@@ -42,6 +42,7 @@ from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.policies import QUOTA_RELEASE_US
+from scheduler.engine.state.stopping import is_orphaned
 from scheduler.engine.state.work import AUTOSCALER, AUTOSCALING_KINDS
 from scheduler.engine.values.endings import DURATION_ANNOTATION
 
@@ -62,7 +63,7 @@ MAX_FAILED_ATTEMPTS = 3
 
 _CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
 _NO_KEY = ("", "", "")
-_Action = Literal["step", "edit", "start", "reconcile", "retry", "check", "stop", "evict", "drain", "finish"]
+_Action = Literal["step", "edit", "start", "reconcile", "retry", "check", "stop", "evict", "collect", "drain", "finish"]
 _NOUNS: dict[_Action, str] = {
     "step": "the scenario's step for",
     "edit": "the",
@@ -72,6 +73,7 @@ _NOUNS: dict[_Action, str] = {
     "check": "a check of the nodes",
     "stop": "the stop of",
     "evict": "the eviction of",
+    "collect": "the deletion of",
     "drain": "the drain of",
     "finish": "the end of",
 }
@@ -330,7 +332,8 @@ def _iterate_node_timers(state: Simulation) -> Iterator[Timer]:
     for pod in timers.evictions:
         due_us = timers.evictions.get_due_us(pod) or 0
         if due_us <= state.now_us + MAX_WAIT_SECONDS * SECOND_US:
-            yield Timer(due_us, "evict", _get_pod_key(pod), pod in timers.repeating)
+            action: _Action = "collect" if is_orphaned(state, state.pods[pod]) else "evict"
+            yield Timer(due_us, action, _get_pod_key(pod), pod in timers.repeating)
 
 
 def _iterate_departures(state: Simulation) -> Iterator[Timer]:

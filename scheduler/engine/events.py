@@ -312,11 +312,13 @@ class EvictionPlanned(_Payload, tag="EvictionPlanned", frozen=True):
     """A pod's toleration of its node's NoExecute taints ends at `due_us`. None cancels its eviction.
 
     With `repeats`, the node had the taints when the pod got it, so the pod's replacement may well follow it there.
+    With `is_orphaned`, the node was deleted instead, and the garbage collector deletes the pod at `due_us`.
     """
 
     pod: str
     due_us: int | None = None
     repeats: bool = False
+    is_orphaned: bool = False
 
 
 class NodeCheckPlanned(_Payload, tag="NodeCheckPlanned", frozen=True):

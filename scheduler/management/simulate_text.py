@@ -18,6 +18,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.runtime.diagnosis import merge_rejections
 from scheduler.engine.state.job_failures import JOB_BACKOFF, describe_assumed_exit
+from scheduler.engine.state.nodes import list_orphaned_pods
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.stopping import is_cut_off
 from scheduler.engine.state.termination import list_awaited_pods
@@ -138,9 +139,12 @@ def list_run_notes(run: Run) -> Iterator[str]:
         yield drains
     if steps := len(state.agenda):
         yield f"Not played: {count(steps, 'step')} of the scenario."
+    evictions = dict(state.node_timers.evictions.dump())
+    collections = {key: evictions.pop(key) for key in sorted(list_orphaned_pods(state))}
     timers = {
         "stop": dict(state.node_timers.stops.dump()),
-        "be evicted for a NoExecute taint": dict(state.node_timers.evictions.dump()),
+        "be evicted for a NoExecute taint": evictions,
+        "be removed from a deleted node": collections,
         "finish": state.departures.dump(),
     }
     for verb, times_us in timers.items():
@@ -181,7 +185,7 @@ def _summary(run: Run, uncreated: int) -> str:
         parts.append(f"{count(refused, 'other object')} refused")
     if evictions := len(run.journal.evictions):
         parts.append(f"{count(evictions, 'pod')} evicted")
-    if planned := len(run.simulation.node_timers.evictions):
+    if planned := len(run.simulation.node_timers.evictions) - len(list_orphaned_pods(run.simulation)):
         parts.append(f"{count(planned, 'eviction')} still to come")
     return f"{', '.join(parts)}."
 

@@ -4,6 +4,7 @@ import random
 
 import pytest
 
+from dashboard.board.presenters.leaving import list_tolerating_pods
 from scheduler.analysis.idle import describe_blocked_drains
 from scheduler.engine.commands import (
     OWN_GRACE_PERIOD,
@@ -11,8 +12,10 @@ from scheduler.engine.commands import (
     DeleteNodes,
     DeleteObject,
     DrainNodes,
+    LoadScenario,
 )
 from scheduler.engine.objects import merge_patch
+from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.state.termination import list_awaited_pods
 from tests.engine.builders import a_node, a_pod
@@ -337,3 +340,56 @@ def test_a_drain_gives_up_on_a_pod_with_two_budgets_and_retries_the_others():
     world.do(DrainNodes(("n0",)))
     assert (world.names(), describe_blocked_drains(world.simulation)) == (["later"], "")
     assert encode_checkpoint(world.folded()) == world.checkpoint()
+
+
+def delete_node_in_scenario(kind="Deployment", grace_periods=True, **spec):
+    """Return a world whose only pod lost its node a second ago, and that pod's key."""
+    world = World(2, grace_periods=grace_periods)
+    world.add(kind, a_workload(kind, 1, **spec))
+    world.run(2)
+    pod = world.pods[0]
+    world.do(LoadScenario("loss", (ScenarioStep(world.simulation.now_us + 1, "remove", "Node", "", pod.node_name),)))
+    world.run(1)
+    return world, pod
+
+
+def is_on_its_node(world, pod):
+    return any((one.name, one.node_name) == (pod.name, pod.node_name) for one in world.pods)
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "DaemonSet"])
+def test_a_deleted_nodes_pod_stays_until_it_is_collected(kind):
+    world, pod = delete_node_in_scenario(kind)
+    before = world.names()
+    world.run(48)
+    assert (world.names(), count_pods(world)[1], is_on_its_node(world, pod)) == (before, 0, True)
+    assert not list_tolerating_pods(world.simulation)["count"]
+    assert encode_checkpoint(world.folded()) == world.checkpoint()
+    world.run(3)
+    assert ([one.node_name for one in world.pods], is_on_its_node(world, pod)) == ([world.pods[0].node_name], False)
+
+
+def test_without_grace_periods_a_deleted_nodes_pod_goes_at_once():
+    assert not is_on_its_node(*delete_node_in_scenario(grace_periods=False))
+
+
+def test_no_kubelet_reports_the_end_of_a_deleted_nodes_pod():
+    template = merge_patch(a_template(), {"metadata": {"annotations": {"podium.dev/duration": "9s"}}})
+    world, pod = delete_node_in_scenario("StatefulSet", template=template)
+    delete(world, pod.name)
+    world.run(48)
+    assert count_pods(world) == (0, 1)
+    world.run(3)
+    assert (count_pods(world), is_on_its_node(world, pod)) == ((1, 0), False)
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_node_that_is_back_in_time_keeps_its_pod(is_deleted):
+    world, pod = delete_node_in_scenario()
+    if is_deleted:
+        delete(world, pod.name)
+    world.do(CreateObject("Node", a_node(pod.node_name)))
+    world.run(35)
+    assert is_on_its_node(world, pod) != is_deleted
+    world.run(60)
+    assert is_on_its_node(world, pod) != is_deleted

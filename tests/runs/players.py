@@ -2,6 +2,7 @@
 
 import io
 import json
+from collections import Counter
 
 from django.core.management import call_command
 
@@ -25,6 +26,8 @@ def play_simulate(run, folder):
     answer = json.loads(_call("simulate", *files, *options))
     final = {pod: None for pods in answer["left"].values() for pod in pods}
     final |= {pod: node for pod, node in answer["bindings"].items() if pod not in answer.get("finished", ())}
+    count = {node: sums["pods"] for node, sums in answer["final_node_info"].items()}
+    count |= Counter(node for node in _list_remaining_nodes(run, answer, final) if node not in count)  # deleted ones
     attempts, timeline = iter(answer["steps"]), []
     for move in answer["moves"]:
         second, pod, target = move["now_ms"] / 1000, _get_name(move["pod"]), QUEUE_LABELS[move["target"]]
@@ -35,10 +38,17 @@ def play_simulate(run, folder):
             timeline.append((second, pod, f"to {_QUEUES[target]} on {move['cause']}"))
     return {
         "final": {_get_name(pod): node for pod, node in final.items()},
-        "count": {node: sums["pods"] for node, sums in answer["final_node_info"].items() if sums["pods"]},
+        "count": {node: pods for node, pods in count.items() if pods},
         "victims": list(map(_get_name, answer["evicted"])),
         "timeline": timeline,
     }
+
+
+def _list_remaining_nodes(run, answer, final):
+    """Return the node of each pod that this run has scheduled, or that began on a node, and is not gone."""
+    gone = set(map(_get_name, answer.get("deleted", ())))
+    first = (one for one in run["cluster"] if one["kind"] == "Pod" and one["metadata"]["name"] not in gone)
+    return list(filter(None, [*final.values(), *(pod["spec"].get("nodeName") for pod in first)]))
 
 
 def play_stored(run, folder):

@@ -9,6 +9,7 @@ from pathlib import Path
 
 GENERATED = Path(__file__).with_name("generated.jsonl.xz")  # from seed 1
 LATER = Path(__file__).with_name("later.jsonl.xz")  # from seed 101
+LATEST = Path(__file__).with_name("latest.jsonl.xz")  # from seed 9001
 WRITTEN = Path(__file__).with_name("written.jsonl.xz")  # each was written to show one rule
 KRUISE = Path(__file__).with_name("kruise.jsonl.xz")  # in the format of kruise.py
 

@@ -8,11 +8,11 @@ import pytest
 from tests.runs.facts import find_reason_to_set_aside, list_differences
 from tests.runs.generator import generate_run
 from tests.runs.players import has_drain, play_simulate, play_stored
-from tests.runs.recordings import GENERATED, LATER, WRITTEN, read_runs
+from tests.runs.recordings import GENERATED, LATER, LATEST, WRITTEN, read_runs
 from tests.sampling import sample_cases
 
 KNOWN = tomllib.loads(Path(__file__).with_name("known_differences.toml").read_text())
-RECORDED = read_runs(WRITTEN) + read_runs(GENERATED) + read_runs(LATER)
+RECORDED = read_runs(WRITTEN) + read_runs(GENERATED) + read_runs(LATER) + read_runs(LATEST)
 RUNS = {run["name"]: run for run in RECORDED if not find_reason_to_set_aside(run["playings"])}
 WITH_DRAIN = [name for name, run in RUNS.items() if has_drain(run)]
 WITHOUT_DRAIN = [name for name in RUNS if name not in WITH_DRAIN]
@@ -37,7 +37,7 @@ def test_a_stored_cluster_has_only_the_known_differences(name, tmp_path):
     check_differences(name, play_stored(RUNS[name], tmp_path))
 
 
-@pytest.mark.parametrize(("path", "first_seed", "count"), [(GENERATED, 1, 60), (LATER, 101, 30)])
+@pytest.mark.parametrize(("path", "first_seed", "count"), [(GENERATED, 1, 60), (LATER, 101, 30), (LATEST, 9001, 40)])
 def test_the_recordings_are_those_of_consecutive_seeds(path, first_seed, count):
     runs = read_runs(path)
     for seed, run in enumerate(runs, first_seed):

@@ -7,6 +7,7 @@ from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.nodes import list_orphaned_pods
 from scheduler.engine.state.stopping import is_cut_off
 from scheduler.engine.volumes.zones import get_zone
 
@@ -27,7 +28,10 @@ def list_terminating_pods(simulation: Simulation, view: object = None) -> Leavin
 
 def list_tolerating_pods(simulation: Simulation) -> LeavingPods:
     """Return the number of pods that tolerate a NoExecute taint for a limited time, and the first few to be evicted."""
-    return _present_pods(simulation, simulation.node_timers.evictions.dump())
+    timers = simulation.node_timers.evictions.dump()
+    if timers and (orphaned := list_orphaned_pods(simulation)):
+        timers = [timer for timer in timers if timer[0] not in orphaned]
+    return _present_pods(simulation, timers)
 
 
 def _present_pods(simulation: Simulation, timers: Sequence[tuple[str, int | None]]) -> LeavingPods:

@@ -73,7 +73,8 @@ def _describe_event(row: Event, actors: ActorFinder) -> Line:
         return Line(row.seq, row.at_us, "minus", "Stopped")
     if row.kind == "EvictionPlanned":
         due_us = payload.get("due_us")
-        text = f"To be evicted for a NoExecute taint in {age(due_us - row.at_us)}" if due_us else "Eviction cancelled"
+        fate = "deleted, because its node is gone," if payload.get("is_orphaned") else "evicted for a NoExecute taint"
+        text = f"To be {fate} in {age(due_us - row.at_us)}" if due_us else "No longer to be removed"
         return Line(row.seq, row.at_us, "wait", text)
     if row.kind == "EventRecorded":
         return Line(row.seq, row.at_us, "bolt", payload["reason"], payload["message"])

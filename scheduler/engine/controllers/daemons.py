@@ -15,6 +15,7 @@ from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import apply_actions
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
+from scheduler.engine.state.nodes import list_orphaned_pods
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
@@ -38,6 +39,8 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     used = {updated, *pods.revisions}
     others = (state.cluster.get("Node", "", name) for name in {pod.meant_for for pod in pods}.difference(eligible))
     may_stay = eligible_nodes(template, [node for node in others if isinstance(node, Node)], effects=("NoExecute",))
+    if len(state.node_timers.evictions):  # the pods of a deleted node are left to the garbage collector
+        may_stay = [*may_stay, *{state.pods[key].node_name for key in list_orphaned_pods(state)}]
     awaits = state.has_grace_periods or (bool(pods.terminating) and has_cut_off_pod(state, key))
     wanted = plan_daemon_set(spec_of(workload), pods, eligible, updated, state.now_us, may_stay, awaits_stops=awaits)
     policies = Policies(state)

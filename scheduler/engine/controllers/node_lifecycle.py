@@ -25,11 +25,11 @@ from scheduler.engine.state.node_conditions import (
     is_out_of_service,
     measure_toleration,
 )
-from scheduler.engine.state.nodes import retry_drains
+from scheduler.engine.state.nodes import collect_orphaned_pod, retry_drains
 from scheduler.engine.state.operator_pods import switch_primaries
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.stopping import get_grace_seconds, get_pod_node
+from scheduler.engine.state.stopping import get_grace_seconds, get_pod_node, is_orphaned
 from scheduler.engine.values.taints import NO_EXECUTE
 
 TAINT_EVICTION = "TaintManagerEviction"
@@ -58,6 +58,10 @@ def react_to_node(state: SimulationState, old: Node, name: str) -> None:
     """Act on a node that has just changed from `old`, which is empty for a new node."""
     new = state.cluster.get("Node", "", name)
     assert isinstance(new, Node)
+    if not old.name and len(state.node_timers.evictions):  # a deleted node is back before its pods were collected
+        for pod in _list_pods(state, new):
+            if state.node_timers.evictions.get_due_us(pod.key) is not None:
+                state.emit(EvictionPlanned(pod.key))
     if is_down(old) != is_down(new):
         _mark_pods(state, new)
         retry_pulls(state, _list_pods(state, new))
@@ -97,6 +101,8 @@ def run_node_timers(state: SimulationState) -> None:
             confirm_binding(state, state.pods[timer.pod])
         elif timer.action == "stop":
             termination.remove_stopped_pod(state, state.pods[timer.pod])
+        elif is_orphaned(state, state.pods[timer.pod]):
+            collect_orphaned_pod(state, state.pods[timer.pod])
         else:
             _end_toleration(state, state.pods[timer.pod])
 

@@ -11,7 +11,6 @@ from scheduler.engine.admission.updates import find_errors, find_node_change, fi
 from scheduler.engine.commands import (
     OWN_GRACE_PERIOD,
     CreateObject,
-    DeleteNodes,
     DeleteObject,
     DrainNodes,
     InitializeObjects,
@@ -39,7 +38,14 @@ from scheduler.engine.scenario import DRAIN, ScenarioStep
 from scheduler.engine.simulation.changes import create_object, update_object
 from scheduler.engine.state import objects, termination
 from scheduler.engine.state.job_failures import JOB_BACKOFF
-from scheduler.engine.state.nodes import CORDON, check_cordon, delete_nodes, drain_nodes, evict_from_node, with_cordon
+from scheduler.engine.state.nodes import (
+    CORDON,
+    check_cordon,
+    delete_node_gracefully,
+    drain_nodes,
+    evict_from_node,
+    with_cordon,
+)
 from scheduler.engine.state.policies import check_creation, check_deletion, check_update, explain_refusal
 from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.removal import check_deletable
@@ -156,7 +162,7 @@ def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
     check_deletable(step.key)
     check_deletion(state, step.key)
     if step.kind == "Node":
-        return partial(delete_nodes, state, DeleteNodes((step.name,)))
+        return partial(delete_node_gracefully, state, step.name)
     deletion = DeleteObject(*step.key, by=name_deleter(state, step.key), grace_seconds=OWN_GRACE_PERIOD)
     return partial(termination.delete, state, deletion)
 

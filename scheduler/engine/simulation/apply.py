@@ -392,6 +392,8 @@ def _plan_eviction(state: SimulationState, happening: events.EvictionPlanned) ->
         state.node_timers.evictions.mark(happening.pod, happening.due_us)
     if happening.repeats:
         state.node_timers.repeating.add(happening.pod)
+    if happening.is_orphaned:
+        track_stop(state, state.pods[happening.pod])
 
 
 def _plan_node_check(state: SimulationState, happening: events.NodeCheckPlanned) -> None:

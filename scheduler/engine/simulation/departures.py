@@ -18,6 +18,7 @@ from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import is_orphaned
 from scheduler.engine.state.termination import remove_stopped_pod
 from scheduler.engine.values.endings import read_exit_code
 
@@ -25,6 +26,8 @@ from scheduler.engine.values.endings import read_exit_code
 def end_due_pods(state: SimulationState) -> None:
     for key in state.departures.take_due(state.now_us):
         if (pod := state.pods.get(key)) is None:  # another of them owned it
+            continue
+        if is_orphaned(state, pod):  # no kubelet is left to report its end
             continue
         if is_stopping(pod):
             remove_stopped_pod(state, pod)

@@ -34,6 +34,7 @@ class NodeTimersData(msgspec.Struct, array_like=True, frozen=True):
 class NodeTimers:
     """When each Terminating pod stops, when each toleration of a NoExecute taint ends, and when nodes are checked.
 
+    `evictions` also has the pods of a deleted node, until the garbage collector deletes them.
     `bindings` has the nominated pods whose binding the scheduler has yet to see.
     `repeating` has the pods whose replacements may be evicted in turn, for ever. No run waits for those.
     `down_seqs` has the event at which each unready node went down. They are tainted in that order.

@@ -3,9 +3,10 @@
 from collections.abc import Collection
 from typing import Any
 
+from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.commands import DeleteNodes, DrainNodes, UpdateObject
 from scheduler.engine.errors import Refused
-from scheduler.engine.events import DrainBlocked, DrainRetried
+from scheduler.engine.events import DrainBlocked, DrainRetried, EvictionPlanned
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.karpenter import NodeClaim
@@ -17,12 +18,13 @@ from scheduler.engine.state.operator_pods import find_successor, switch_primarie
 from scheduler.engine.state.policies import check_patch, explain_staying
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.stopping import never_stops
+from scheduler.engine.state.stopping import is_orphaned, never_stops
 from scheduler.engine.state.termination import evict_pods
 from scheduler.engine.values.endings import find_exit_node
 
 CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 """The taint of a cordoned node. Cordoning sets and removes it together with the field, in one update."""
+_COLLECTION_US = 50 * SECOND_US  # the collector notices a missing node within 20 s, and then waits for 40 s
 
 
 def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
@@ -141,16 +143,47 @@ def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
     """Delete the nodes and, as Karpenter and the garbage collector do, their NodeClaims and pods. Raises Refused."""
     for name in _check_names(state, command.names):
         evictions = plan_node_deletion(state, name)
-        claims = (claim for claim in state.objects("NodeClaim") if isinstance(claim, NodeClaim))
-        owners = [claim.name for claim in claims if claim.parsed_status.node_name == name and not claim.namespace]
-        remove(state, "Node", "", name)
-        for owner in owners:
-            remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
+        _remove_node(state, name)
         _mark_pods(state, _list_leaving(state, evictions), requeues=command.requeues)
         evict_pods(state, _list_leaving(state, evictions), 0)
-        for key in tuple(state.cluster.group_keys("Pod", find_exit_node).get(name, ())):
-            if pod := state.pod(key):
-                remove(state, *get_key("Pod", pod), cause="node deleted", by=f"Node/{name}")
+        _remove_finished_pods(state, name)
+
+
+def delete_node_gracefully(state: SimulationState, name: str) -> None:
+    """Delete a node, and leave its pods to the garbage collector. Without grace periods, they go at once."""
+    if not state.has_grace_periods or not state.settings.has_node_lifecycle:
+        delete_nodes(state, DeleteNodes((name,)))
+        return
+    _remove_node(state, name)
+    for pod in [info.pod for info in state.cluster.pods_on(name)]:
+        state.emit(EvictionPlanned(pod.key, min(state.now_us + _COLLECTION_US, LATEST_US), is_orphaned=True))
+    _remove_finished_pods(state, name)
+
+
+def list_orphaned_pods(state: SimulationState) -> set[str]:
+    """Return the keys of the pods whose timer in `node_timers.evictions` is for their deleted node, not for a taint."""
+    return {key for key in state.node_timers.evictions if is_orphaned(state, state.pods[key])}
+
+
+def collect_orphaned_pod(state: SimulationState, pod: Pod) -> None:
+    """Delete a pod whose node is gone."""
+    _mark_pods(state, [pod], requeues=True)
+    evict_pods(state, [state.pods[pod.key]], 0)
+
+
+def _remove_node(state: SimulationState, name: str) -> None:
+    """Remove a node with its NodeClaims, but not its pods."""
+    claims = (claim for claim in state.objects("NodeClaim") if isinstance(claim, NodeClaim))
+    owners = [claim.name for claim in claims if claim.parsed_status.node_name == name and not claim.namespace]
+    remove(state, "Node", "", name)
+    for owner in owners:
+        remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
+
+
+def _remove_finished_pods(state: SimulationState, name: str) -> None:
+    for key in tuple(state.cluster.group_keys("Pod", find_exit_node).get(name, ())):
+        if pod := state.pod(key):
+            remove(state, *get_key("Pod", pod), cause="node deleted", by=f"Node/{name}")
 
 
 def _check_names(state: SimulationState, names: tuple[str, ...]) -> list[str]:

@@ -21,6 +21,11 @@ def get_pod_node(state: SimulationState, pod: Pod) -> Node | None:
     return node if isinstance(node, Node) else None
 
 
+def is_orphaned(state: SimulationState, pod: Pod) -> bool:
+    """Return whether the pod's node was deleted, and the garbage collector has yet to delete the pod."""
+    return state.node_timers.evictions.get_due_us(pod.key) is not None and get_pod_node(state, pod) is None
+
+
 def get_grace_seconds(pod: Pod) -> int:
     seconds = read_field(pod.spec.termination_grace_period_seconds, int, GRACE_US // SECOND_US)
     return 1 if seconds < 0 else seconds

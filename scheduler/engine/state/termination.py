@@ -39,6 +39,7 @@ from scheduler.engine.state.stopping import (
     get_pod_node,
     is_cut_off,
     is_deletion_overdue,
+    is_orphaned,
     needs_forced_deletion,
 )
 
@@ -102,9 +103,9 @@ def _build_hold(state: SimulationState, seconds: int, reason: str = "") -> Hold 
 
     def hold(pod: Pod, cause: str, by: str) -> bool:
         node = get_pod_node(state, pod)
-        if node is None or pod.is_finished or is_out_of_service(node):
+        if pod.is_finished or (is_out_of_service(node) if node else not is_orphaned(state, pod)):
             return False
-        if not is_down(node):
+        if node is None or not is_down(node):
             is_awaited = _takes_time(state, seconds)
         elif is_cut_off(state, pod):
             is_awaited = True
@@ -151,6 +152,9 @@ def track_stop(state: SimulationState, pod: Pod) -> None:
     timers = state.node_timers
     timers.stops.remove(pod.key)
     if not is_stopping(pod):
+        return
+    if is_orphaned(state, pod):  # no kubelet is left to confirm the stop
+        timers.stops.mark(pod.key, timers.evictions.get_due_us(pod.key) or 0)
         return
     timers.evictions.remove(pod.key)
     if pod.annotations[DELETION_CAUSE] != "evicted":
