@@ -30,7 +30,7 @@ def join_causes(
     """Return a sentence with the cause that all subjects share, or else with the first one's name and cause.
 
     Each of `subjects` is a key, and the value for which `explain` returns a cause. `format_shared` rewords a shared
-    cause. The result is "" if the first has no cause.
+    cause. The result is "" if the first has no cause. More than `_MAX_COMPARED` subjects are taken to differ.
     """
     cause = _find_shared_cause([subject for _, subject in subjects], explain)
     if cause is None:
@@ -57,7 +57,7 @@ def describe_waiting(state: Simulation, pods: Sequence[Pod], *, is_labelled: boo
     """Return why the Pending `pods` wait: the cause that all share, or else the first one's name and cause, or "".
 
     One pod stands for the replicas that have the same spec. With `is_labelled`, a shared cause follows the number of
-    pods, or the name of the only one.
+    pods, or the name of the only one. It runs the filters, and may take dry runs.
     """
     distinct: list[Pod] = []
     for pod in pods:

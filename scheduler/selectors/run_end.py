@@ -103,7 +103,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     """Return how things stand in `state`, where a run has ended: its problems, their causes and the next timer.
 
     `failures` are the run's failed attempts. A run that is out of time gets no losses, and only its Pending pods get a
-    cause.
+    cause. Finding the causes may take dry runs.
     """
     ending, summaries = failures.get_ending(state), discount_gangs(state, summarize_workloads(state))
     pods = [pod for pod in state.pods.values() if not pod.is_finished]

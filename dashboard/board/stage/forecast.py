@@ -19,7 +19,7 @@ def present_stage_forecast(
 ) -> StageForecast:
     """Return the pods and nodes that would come and go in a forecast's `pair` of runs.
 
-    `state` is the present, and `colours` are those of its run.
+    `state` is the present, and `colours` are those of its run. Pods that would go to an added node are left out.
     """
     colours = assign_subset_colours(state) if colours is None else colours
     ends, marks = get_table(pair).ends, mark_pods(pair, state)

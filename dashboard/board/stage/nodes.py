@@ -36,7 +36,10 @@ _nodes: LRUCache[tuple[object, ...], NodeRow] = LRUCache(512)  # the rows of som
 
 
 def load_stage_rows(cluster: Cluster, seq: int, start: RunStart) -> StageRows:
-    """Return a small cluster's rows at event `seq`, with each node's labels, taints and pods, cached."""
+    """Return a small cluster's rows at event `seq`, with each node's labels, taints and pods, cached.
+
+    `start` is not in the cache's key, so it must be that of this event's run.
+    """
 
     def read_rows() -> StageRows:
         with store.reading(cluster.pk, seq) as state:

@@ -160,7 +160,8 @@ class StagePresenter:
     def _pod_explanation(self) -> _Explanation | None:
         """The selected pod's last cycle, or a preview if it waits. None if no pod is selected, or during a run.
 
-        A waiting pod is explained while it is selected, and a placed one only until the next step.
+        A waiting pod is explained while it is selected, and a placed one only until the next step. A waiting pod keeps
+        its last cycle under Hide answers, and in the rows while it is Unschedulable and that cycle is not stale.
         """
         key, latest = self._view.pod, self._snapshot.cycle
         if not key or self._is_running:
@@ -253,8 +254,9 @@ class StagePresenter:
     def _explain_subject(self, lines: WorkloadLines) -> _Explanation:
         """Return what explains the headline's only subject, or an empty explanation.
 
-        That is why its pod waits, or else its latest reconcile, or else its last cycle if that still holds. Only the
-        first is shown if the subject is worse off, or the run has evicted or preempted a pod.
+        That is why its pod waits, or else its latest reconcile, or else its last cycle if that still holds or
+        `_ends_change_of_rules`, but not a DaemonSet's. Only the first is shown if the subject is worse off, or the run
+        has evicted or preempted a pod.
         """
         (line,), latest = lines.subjects, self._snapshot.cycle
         cycle_pod, cycle_seq = latest["pod"] if latest else "", self._get_cycle_seq()

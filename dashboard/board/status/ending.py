@@ -20,8 +20,9 @@ from scheduler.services.edits.purposes import list_targets
 def write_end_headline(moment: Moment) -> Headline:
     """Return the headline at the end of a run: the latest change's result, or else how things stand.
 
-    If pods only wait for another scheduler, it says that instead. If the user's own scheduler made the last cycle, a
-    page with a note has that cycle as its headline, and the rest as the note.
+    A page without a note gets the result only of a Try. If pods only wait for another scheduler, it says that instead.
+    If the user's own scheduler made the last cycle, a page with a note has that cycle as its headline, and the rest as
+    the note.
     """
     cluster, line, _, _, steps = moment
     assert steps is not None

@@ -181,6 +181,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, bar: ForecastBar) -> None:
     """Add the forecast's details and its Compare link to the line, and note whether it is still awaited.
 
     Before the change's first step, also set `drawn_seq`, and mark the line as done if the forecast has nothing to run.
+    In the state "forecast", remove the detail "Last step", unless the edit was made in the past.
     """
     forecast, titles = bar.forecast, list_change_titles(cluster, line.log)
     is_compared = line.page.path == reverse("edit-compare", args=(cluster.name,))
