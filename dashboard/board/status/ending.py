@@ -98,7 +98,8 @@ def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headli
     the cluster is. A problem comes before good news, because a long line may lose its last clause.
     """
     cluster, line = moment.cluster, moment.line
-    lead, troubles = _choose_lead(moment), list_troubles(end)
+    lead = _choose_lead(has_steps=line.log.latest_change.has_steps, is_on_board=moment.is_on_board)
+    troubles = list_troubles(end)
     worst = write_problem_headline(line.page, cluster, troubles, end)
     tells_losses = line.page.kind == "lanes" or not troubles  # other pages tell one problem, and fold the rest
     problem = join_sentences(worst.effect, end.losses.unreplaced if tells_losses else "")
@@ -123,11 +124,11 @@ def _count_other_troubles(end: RunEnd) -> str:
     return count_troubles(end._replace(drains="", overdue=()), list_troubles(end)[0].keys)
 
 
-def _choose_lead(moment: Moment) -> str:
+def _choose_lead(*, has_steps: bool, is_on_board: bool) -> str:
     """Return the opening "The run has ended.", or "There is nothing to step." if no step has followed the change.
 
     The board gets "" in place of the latter.
     """
-    if moment.line.log.latest_change.has_steps:
+    if has_steps:
         return "The run has ended."
-    return "" if moment.is_on_board else "There is nothing to step."
+    return "" if is_on_board else "There is nothing to step."

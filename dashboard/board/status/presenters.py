@@ -44,7 +44,7 @@ def present_status(
     if past:
         line.markers.append(PAST)
     if steps:
-        _add_steps(moment, steps)
+        line.details |= _describe_steps(moment, steps)
     if line.state in ("forecast", "end", "unchanged") and (steps or cluster.refused_evictions):
         line.refusal = describe_refusal(cluster, moment.position.seq)
     if line.refusal and line.state == "forecast" and not any(is_refusal_of(cluster, row) for row in log.change_rows):
@@ -82,7 +82,7 @@ def present_saved_status(
     end = steps.outlook.end
     line = StatusLine(StatusPage("lanes", ""), log, "end" if end else "step", is_done=is_last)
     moment = Moment(cluster, line, build_forecast_bar(cluster, log) if end else None, position, steps)
-    _add_steps(moment, steps)
+    line.details |= _describe_steps(moment, steps)
     line.is_first = line.is_at_start = position == Position(first_seq)
     if log.change_rows:
         _add_stored_outcome(line, cluster)
@@ -125,20 +125,21 @@ def _choose_state(
     return "step" if log.change_rows or log.latest_change.has_steps else "unchanged"
 
 
-def _add_steps(moment: Moment, steps: Steps) -> None:
-    """Add the details "Last step", "Cycle", "Now" and "Next" to the moment's line, as far as they apply.
+def _describe_steps(moment: Moment, steps: Steps) -> dict[str, str]:
+    """Return the line's details "Last step", "Cycle", "Now" and "Next" by their labels, as far as they apply.
 
     If the last step is a cycle, it gets the sentence that the board shows with that cycle.
     """
-    cluster, line, _, position, _ = moment
-    line.details["Last step"] = steps.last
+    cluster, position = moment.cluster, moment.position
+    details = {"Last step": steps.last}
     if steps.cycle is not None and (cycle := load_last_decision(moment, position.phase)):
-        line.details["Last step"] = join_sentences(cycle.get("headline") or cycle["sentence"], steps.besides_cycle)
+        details["Last step"] = join_sentences(cycle.get("headline") or cycle["sentence"], steps.besides_cycle)
     if steps.cycle and (number := count_in_run(cluster.pk, position.seq, steps.cycle)) != steps.cycle:
-        line.details["Cycle"] = f"Cycle {number:,} of this run is cycle {steps.cycle} in commands and addresses."
-    line.details["Now"] = steps.progress
+        details["Cycle"] = f"Cycle {number:,} of this run is cycle {steps.cycle} in commands and addresses."
+    details["Now"] = steps.progress
     if not steps.outlook.end:
-        line.details["Next"] = steps.outlook.text
+        details["Next"] = steps.outlook.text
+    return details
 
 
 def add_change(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:

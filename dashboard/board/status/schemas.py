@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import ClassVar, Literal, NamedTuple
+from typing import ClassVar, Literal, NamedTuple, Protocol
 from urllib.parse import urlsplit
 
 from dashboard.board.status.markers import Marker
@@ -124,11 +124,24 @@ class StatusLine:
         return self.log.change_numbers != (self.log.total,)
 
 
+class _LineFacts(Protocol):
+    """The fields of a `StatusLine` that a headline may depend on. They are set before it is chosen, and only read."""
+
+    page: StatusPage
+    log: EditLog
+    state: State
+    refusal: str
+    markers: list[Marker]
+    details: dict[str, str]
+    skip: str
+    is_done: bool
+
+
 class Moment(NamedTuple):
-    """What the headline is chosen from. The `line` has its markers and details, and is only read."""
+    """What the headline is chosen from."""
 
     cluster: Cluster
-    line: StatusLine
+    line: _LineFacts
     bar: ForecastBar | None  # the latest change's forecast
     position: Position
     steps: Steps | None  # the last step and the next one, if they have been read

@@ -8,7 +8,7 @@ from django.urls import reverse
 from dashboard.board.edits.menu import read_latest_result
 from dashboard.board.status.decisions import describe_decision, load_last_decision, write_tie_headline
 from dashboard.board.status.ending import describe_other_effects, write_end_headline
-from dashboard.board.status.markers import PAST
+from dashboard.board.status.markers import PAST, Marker
 from dashboard.board.status.resting import write_demo_headline
 from dashboard.board.status.schemas import Headline, Moment, State
 from dashboard.board.status.titles import name_change, name_last_edit, number_change
@@ -17,6 +17,7 @@ from scheduler import store
 from scheduler.analysis.coverage import describe_omitted_basics
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.models import Cluster
+from scheduler.selectors.edits import EditLog
 from scheduler.selectors.history import Position
 from scheduler.selectors.refusals import is_refusal_of
 from scheduler.selectors.steps import Outlook, format_wait
@@ -71,17 +72,18 @@ def _describe_past(moment: Moment) -> Headline:
         return replace(headline, note=log.reversal.text, note_kind="plain")
     if log.reversal:
         return Headline(log.reversal.text)
-    if log.change_rows and not log.latest_change.has_steps and _has_warning(moment):  # the past has no forecast
+    is_unplayed = log.change_rows and not log.latest_change.has_steps
+    if is_unplayed and _has_warning(moment.cluster, log, line.markers):  # the past has no forecast
         label = number_change(log, moment.bar)
         return replace(headline, note=f"{label}: {line.details[label]}")
     return headline
 
 
-def _has_warning(moment: Moment) -> bool:
+def _has_warning(cluster: Cluster, log: EditLog, markers: list[Marker]) -> bool:
     """Return whether a past line has a marker besides "Past", or the latest change's verdict is "unknown"."""
-    if moment.line.markers != [PAST]:
+    if markers != [PAST]:
         return True
-    outcome = read_latest_result(moment.cluster, moment.line.log).outcome
+    outcome = read_latest_result(cluster, log).outcome
     return outcome is not None and outcome.verdict == "unknown"
 
 
