@@ -101,7 +101,7 @@ def select_troubles(troubles: list[Any], keys: frozenset[ObjectKey]) -> list[Any
 
 def explain_problem(end: RunEnd) -> str:
     """Return the cause of the worst problem. It names its subject unless that is the problem's."""
-    return describe_typeless_pool(end) or end.cause
+    return describe_typeless_pool(end.typeless_pool) or end.cause
 
 
 def introduce_demo(cluster: Cluster, seq: int, usual: Words) -> Words:

@@ -7,11 +7,17 @@ from dashboard.board.status.decisions import describe_decision, load_last_decisi
 from dashboard.board.status.resting import load_fullness
 from dashboard.board.status.results import load_report
 from dashboard.board.status.schemas import Headline, Moment
-from dashboard.board.status.troubles import count_troubles, list_troubles, write_problem_headline
+from dashboard.board.status.troubles import (
+    count_troubles,
+    describe_typeless_pool,
+    list_troubles,
+    summarize_problems,
+    write_problem_headline,
+)
 from dashboard.common.links import get_object_url
 from scheduler.engine.events import parse_subject_key
 from scheduler.engine.formatting import count, join_sentences
-from scheduler.models import Cluster, Event
+from scheduler.models import Event
 from scheduler.selectors.edit_warnings import list_vanished_faults
 from scheduler.selectors.run_end import RunEnd
 from scheduler.services.edits.purposes import list_targets
@@ -31,7 +37,7 @@ def write_end_headline(moment: Moment) -> Headline:
     own_decision = _describe_own_decision(moment) if line.page.kind == "lanes" else ""
     tells_result = not own_decision if line.page.kind == "lanes" else _shows_try_result(moment, end)
     if end.only_awaits and not hasattr(cluster, "mirror"):
-        headline = _describe_wait(cluster, end)
+        headline = _describe_wait(cluster.name, len(end.awaiting), end.awaited, has_answered=end.has_answered)
     elif tells_result and (report := load_report(moment, end)):
         headline = report.write_headline()
     else:
@@ -62,7 +68,7 @@ def describe_other_effects(moment: Moment, end: RunEnd, *, is_refused_change: bo
     if has_note and (report := load_report(moment, end)):
         return join_sentences(report.effects if is_refused_change else "", report.older)
     problem = write_problem_headline(moment.line.page, moment.cluster, list_troubles(end), end)
-    return count_troubles(end) if has_note else problem.effect
+    return summarize_problems(end) if has_note else problem.effect
 
 
 def _describe_own_decision(moment: Moment) -> str:
@@ -84,10 +90,13 @@ def _describe_own_decision(moment: Moment) -> str:
     return "" if is_outdated else describe_decision(moment, cycle)
 
 
-def _describe_wait(cluster: Cluster, end: RunEnd) -> Headline:
-    """Return the headline of pods that wait for other schedulers, and how to connect until each has made a cycle."""
-    sentence = f"{count(len(end.awaiting), 'pod waits', 'pods wait')} for {end.awaited}."
-    note = "" if end.has_answered else f"It connects with `{PROGRAM} kubeconfig {cluster.name} --scheduler`."
+def _describe_wait(cluster_name: str, pods: int, schedulers: str, *, has_answered: bool) -> Headline:
+    """Return the headline that so many pods wait for other `schedulers`.
+
+    Unless each of those `has_answered` with a cycle, the note says how to connect one.
+    """
+    sentence = f"{count(pods, 'pod waits', 'pods wait')} for {schedulers}."
+    note = "" if has_answered else f"It connects with `{PROGRAM} kubeconfig {cluster_name} --scheduler`."
     return Headline(sentence, note)
 
 
@@ -112,16 +121,15 @@ def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Headli
         if problem or (standing and cycle["node_rows"]["attempt"]["has_controller"]):
             return replace(worst, effect=join_sentences(lead, problem or standing), note=decision)
         return replace(worst, effect=join_sentences(lead, decision), note=standing)
-    if sentence := join_sentences(lead, problem):
-        return replace(worst, effect=sentence, note=_count_other_troubles(end) if troubles else standing)
+    sentence = join_sentences(lead, problem)
+    if sentence and troubles:  # it has the worst trouble, the deadlines and the drains
+        others = count_troubles(troubles, told=troubles[0].keys)
+        return replace(worst, effect=sentence, note=join_sentences(describe_typeless_pool(end.typeless_pool), others))
+    if sentence:
+        return replace(worst, effect=sentence, note=standing)
     fullness = load_fullness(cluster)
     note = end.remarks or fullness.zone_shortage
     return replace(worst, effect=fullness.requests, note=note, invites_pods=fullness.is_empty)
-
-
-def _count_other_troubles(end: RunEnd) -> str:
-    """Return sentences that count the problems after the worst, whose own sentence has the drains and deadlines."""
-    return count_troubles(end._replace(drains="", overdue=()), list_troubles(end)[0].keys)
 
 
 def _choose_lead(*, has_steps: bool, is_on_board: bool) -> str:

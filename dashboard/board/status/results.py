@@ -7,7 +7,12 @@ from django.urls import reverse
 
 from dashboard.board.status.schemas import Headline, Moment
 from dashboard.board.status.titles import name_change
-from dashboard.board.status.troubles import count_troubles, describe_own_trouble, list_troubles, write_problem_headline
+from dashboard.board.status.troubles import (
+    describe_own_trouble,
+    list_troubles,
+    summarize_problems,
+    write_problem_headline,
+)
 from scheduler import store
 from scheduler.analysis.broken_rules import format_broken_rules
 from scheduler.analysis.health import describe_replicas
@@ -53,7 +58,7 @@ class _Report:
         self._told: set[ObjectKey] = set()  # the workloads and bare pods whose trouble `effects` has
         self._hidden_failure = self._describe_hidden_failure()
         self.effects = self._hidden_failure or self._describe_subjects()  # a sentence, or ""
-        self.older = count_troubles(end, self._told)  # sentences about the run's problems that `effects` leaves out
+        self.older = summarize_problems(end, self._told)  # sentences about the run's problems that `effects` leaves out
 
     def _describe_hidden_failure(self) -> str:
         """Return the forecast's heading if it fails for a reason that the run does not show, or else "".
@@ -110,7 +115,7 @@ class _Report:
         if row and row.is_harmed:
             self._told |= {line.owner} if line.owner[0] == "Pod" else set()
             return self._describe_group(self._groups[0])
-        if is_hit and (trouble := describe_own_trouble(self._end, line.owner)):
+        if is_hit and (trouble := describe_own_trouble(list_troubles(self._end), line.owner)):
             self._told.add(line.owner)
             return trouble
         if self._groups:

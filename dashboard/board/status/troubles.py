@@ -47,19 +47,29 @@ def list_troubles(end: RunEnd) -> list[_Trouble]:
     return [trouble for trouble in troubles if trouble.keys]
 
 
-def describe_own_trouble(end: RunEnd, owner: ObjectKey) -> str:
+def describe_own_trouble(troubles: list[_Trouble], owner: ObjectKey) -> str:
     """Return a sentence about the worst problem of one workload or bare pod, or ""."""
-    verbs = next((trouble.verbs for trouble in list_troubles(end) if owner in trouble.keys), None)
+    verbs = next((trouble.verbs for trouble in troubles if owner in trouble.keys), None)
     return f"`{format_name(owner)}` {verbs[0]}." if verbs else ""
 
 
-def count_troubles(end: RunEnd, told: Collection[ObjectKey] = ()) -> str:
-    """Return sentences that count the run's problems, each object once, without the objects already `told` of.
+def summarize_problems(end: RunEnd, told: Collection[ObjectKey] = ()) -> str:
+    """Return sentences that count the run's troubles, without the objects that were already `told` of.
 
-    They also name a NodePool without instance types, a single refused object, exceeded deadlines and blocked drains.
+    They also tell of a NodePool without instance types, of exceeded deadlines and of blocked drains.
+    """
+    counts = count_troubles(list_troubles(end), told)
+    overdue = _describe_deadlines(end.overdue, tuple(told)) if end.overdue else ""
+    return join_sentences(describe_typeless_pool(end.typeless_pool), counts, overdue, end.drains)
+
+
+def count_troubles(troubles: list[_Trouble], told: Collection[ObjectKey]) -> str:
+    """Return sentences that count the objects of each trouble, each object once, without those already `told` of.
+
+    A single refused object is named instead.
     """
     known, sentences = set(told), []
-    for keys, noun, verbs, *_ in list_troubles(end):
+    for keys, noun, verbs, *_ in troubles:
         rest = [key for key in keys if key not in known]
         if noun == "object" and len(rest) == 1:  # the table has no line for it
             sentences.append(f"`{format_name(rest[0])}` {verbs[0]}.")
@@ -67,8 +77,7 @@ def count_troubles(end: RunEnd, told: Collection[ObjectKey] = ()) -> str:
             counted = count(len(rest), f"other {noun}" if len(rest) < len(keys) else noun)
             sentences.append(f"{counted} {verbs[len(rest) > 1]}.")
         known.update(rest)
-    overdue = _describe_deadlines(end.overdue, tuple(told)) if end.overdue else ""
-    return join_sentences(describe_typeless_pool(end), *sentences, overdue, end.drains)
+    return join_sentences(*sentences)
 
 
 def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[ObjectKey, ...]) -> str:
@@ -109,7 +118,6 @@ def write_problem_headline(
     return Headline(drains, why_url=why_url)
 
 
-def describe_typeless_pool(end: RunEnd) -> str:
-    """Return sentences on the NodePool that has no known instance type and on where to supply some, or ""."""
-    pool = end.typeless_pool
+def describe_typeless_pool(pool: str) -> str:
+    """Return sentences saying that the NodePool has no known instance type and where to add some, or "" for no pool."""
     return pool and f"NodePool `{pool}` allows no known instance type. {SUPPLY_TYPES} on Profiles."
