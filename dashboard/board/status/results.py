@@ -46,27 +46,25 @@ class _Report:
     """
 
     def __init__(self, moment: Moment, end: RunEnd, result: CommandResult) -> None:
-        self._moment, self._end, self._result = moment, end, result
         cluster, log = moment.cluster, moment.line.log
+        self._cluster, self._log, self._seq = cluster, log, moment.position.seq
+        self._page, self._end, self._result = moment.line.page, end, result
         edit = log.change_rows[-1]
         self._outcome = screen_outcome(cluster, edit) if edit.forecast or edit.outcome else None
-        self._subjects = load_workload_lines(cluster, log, moment.position.seq, end).subjects
+        self._subjects = load_workload_lines(cluster, log, self._seq, end).subjects
         self._is_worse = any(line.place is Place.WORSE for line in self._subjects)
         owners = {line.owner for line in self._subjects}
         self._table = replace(result.table, rows=[row for row in result.table.rows if row.owner in owners])
         self._groups = group_rows(self._table)
         self._told: set[ObjectKey] = set()  # the workloads and bare pods whose trouble `effects` has
-        self._hidden_failure = self._describe_hidden_failure()
+        self._hidden_failure = "" if moment.line.refusal else self._describe_hidden_failure()
         self.effects = self._hidden_failure or self._describe_subjects()  # a sentence, or ""
         self.older = summarize_problems(end, self._told)  # sentences about the run's problems that `effects` leaves out
 
     def _describe_hidden_failure(self) -> str:
-        """Return the forecast's heading if it fails for a reason that the run does not show, or else "".
-
-        Beside a refused eviction, it is always "".
-        """
+        """Return the forecast's heading if it fails for a reason that the run does not show, or else ""."""
         outcome = self._outcome
-        if outcome is None or not outcome.is_hidden or outcome.verdict != "fails" or self._moment.line.refusal:
+        if outcome is None or not outcome.is_hidden or outcome.verdict != "fails":
             return ""
         worse = (line for line in self._subjects if line.place is Place.WORSE and not line.foreseen_remark)
         is_shown = any(line.is_lacking or not line.after for line in worse)
@@ -140,7 +138,7 @@ class _Report:
         It is "" if the forecast fails or has found other effects, or if the run's effects may not be the change's.
         """
         result, outcome = self._result, self._outcome
-        forecast = read_effects(self._moment.cluster, self._moment.line.log.change_rows[-1])
+        forecast = read_effects(self._cluster, self._log.change_rows[-1])
         has_rows = any(row.rank is not Rank.DELETED for row in result.table.rows)
         if outcome and outcome.verdict == "fails":
             return ""
@@ -153,19 +151,19 @@ class _Report:
 
     def write_headline(self) -> Headline:
         """Return the headline: the change's name, its effect, and a note with the other problems and disruptions."""
-        cluster, line, result = self._moment.cluster, self._moment.line, self._result
+        cluster, result = self._cluster, self._result
         stuck, cycle = result.table.stuck and f"{result.table.stuck}.", result.preempting_cycle
         effect = self.effects or stuck or self._describe_without_subject()
-        losses = "" if self._moment.is_on_board else self._end.losses.unreplaced  # the table has those
+        losses = "" if self._page.is_board(cluster) else self._end.losses.unreplaced  # the table has those
         broken = f"{capitalize(clause)}." if (clause := format_broken_rules(result.table.broken_rules)) else ""
         problems = join_sentences(stuck if self.effects else "", broken, self._describe_doubt(), losses, self.older)
         return Headline(
             effect,
             join_sentences(problems, *self._count_disruptions()),
-            name_change(cluster, line.log, self._is_over),
+            name_change(cluster, self._log, self._is_over),
             self._subjects[0].owner if len(self._subjects) == 1 else None,
             {PREEMPTED: reverse("cycle", args=(cluster.name, cycle))} if cycle else {},
-            write_problem_headline(line.page, cluster, list_troubles(self._end), self._end).why_url,
+            write_problem_headline(self._page, cluster, list_troubles(self._end), self._end).why_url,
             note_kind="problem" if problems and not (self._is_worse or self._hidden_failure) else "answer",
         )
 
@@ -186,7 +184,7 @@ class _Report:
     def _is_over(self, key: ObjectKey) -> bool:
         """Return whether a node has no pod left to drain, or a workload has replaced all its pods without harm."""
         if key[0] == "Node":
-            with store.reading(self._moment.cluster.pk, self._moment.position.seq) as state:
+            with store.reading(self._cluster.pk, self._seq) as state:
                 return all(is_node_bound(info.pod) for info in state.cluster.pods_on(key[2]))
         row = next((row for row in self._result.table.rows if row.owner == key), None)
         if row is None or row.edited is None or row.is_harmed or key in self._end.outdated:
