@@ -70,10 +70,16 @@ class StagePresenter:
         change: LatestChange | None = None,
     ) -> None:
         """Prepare the stage at the snapshot's event. Pass the latest `change` if it is at hand, or it is looked up."""
-        self.cluster, self._view, self._snapshot, self.seq = cluster, view, snapshot, snapshot.seq
+        self.cluster, self._view, self.seq = cluster, view, snapshot.seq
+        self._cycle = snapshot.presented_cycle  # the open one, or else the last
+        self._cycle_view = snapshot.cycle
+        self._is_cycle_last_step = snapshot.step_rows is None  # only other steps have rows of their own
+        self._is_at_rest, self._node_count = snapshot.is_at_rest, snapshot.node_count
+        self._has_uniteddeployments = snapshot.has_uniteddeployments
         self._is_saved_run = is_saved_run
-        self._change = change or find_latest_change(cluster, snapshot.seq)
+        self._change = change or find_latest_change(cluster, self.seq)
         self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
+        # The event before the latest change, or else the start.
         self._since = self._change.first_seq - 1 if self._change.first_seq else self._change.start_seq
 
     @cached_property
@@ -82,7 +88,7 @@ class StagePresenter:
 
         The size at the run's start decides, but a cycle cannot have a row for each of more than `MAX_UNGROUPED` nodes.
         """
-        if self._snapshot.node_count > MAX_UNGROUPED:
+        if self._node_count > MAX_UNGROUPED:
             return None
         with reveal_values():  # it reads no sensitive value
             cluster, change = self.cluster, self._change
@@ -92,7 +98,7 @@ class StagePresenter:
             elif (layout_seq := choose_layout_seq(cluster, change)) != change.last_seq:
                 first = load_run_start(cluster, layout_seq)
                 start = start._replace(node_count=first.node_count, is_small=first.is_small)
-        return start if start.is_small or not self._snapshot.node_count else None
+        return start if start.is_small or not self._node_count else None
 
     @property
     def has_rows(self) -> bool:
@@ -113,7 +119,7 @@ class StagePresenter:
         subject = lines.subjects[0] if len(lines.subjects) == 1 else None
         refusal = None if self.explains_pod else self._explain_refusal()
         shown = self._pod_explanation or (_Explanation() if forecast or refusal else self._explain_moment(lines))
-        latest = self._snapshot.cycle
+        latest = self._cycle_view
         stage: Stage = {
             "layout": "rows" if self.has_rows else "picture",
             "start_seq": self._change.start_seq,
@@ -163,10 +169,10 @@ class StagePresenter:
         A waiting pod is explained while it is selected, and a placed one only until the next step. A waiting pod keeps
         its last cycle under Hide answers, and in the rows while it is Unschedulable and that cycle is not stale.
         """
-        key, latest = self._view.pod, self._snapshot.cycle
+        key, latest = self._view.pod, self._cycle_view
         if not key or self._is_running:
             return None
-        if latest and latest["pod"] == key and self._snapshot.step_rows is None:
+        if latest and latest["pod"] == key and self._is_cycle_last_step:
             return self._explain_cycle(latest["number"])
         with reveal_values(), store.reading(self.cluster.pk, self.seq) as state:
             queued = state.queued(key)
@@ -199,7 +205,7 @@ class StagePresenter:
 
         It is also None if several budgets cover the pods: the eviction then fails whatever they allow.
         """
-        if not self.has_rows or not self._snapshot.is_at_rest or self._is_running:
+        if not self.has_rows or not self._is_at_rest or self._is_running:
             return None
         refusal = find_refusal(self.cluster, self.seq)
         if refusal is None or len(refusal.budgets) > 1:
@@ -217,23 +223,23 @@ class StagePresenter:
         That is the open cycle, or else the last step's decision. During a run or a replay, and on a mirror, it is the
         latest decision. Otherwise it is what explains the headline's subject, if there is exactly one.
         """
-        snapshot, latest = self._snapshot, self._snapshot.cycle
+        latest = self._cycle_view
         if latest and latest["outcome"] == "open":
-            return _Explanation(snapshot.presented_cycle, is_earlier=snapshot.step_rows is not None)
+            return _Explanation(self._cycle, is_earlier=not self._is_cycle_last_step)
         if not self._shows_rest() and (own := self._explain_step()):
             return own
         is_mirror = hasattr(self.cluster, "mirror") and not self._view.at
         if self._is_running or self._view.is_playing or is_mirror:
             return self._explain_latest_decision()
-        if not lines.subjects and latest and latest["outcome"] == "error" and snapshot.step_rows is None:
-            return _Explanation(snapshot.presented_cycle)  # its pod is retried, so no run ends with it as the subject
+        if not lines.subjects and latest and latest["outcome"] == "error" and self._is_cycle_last_step:
+            return _Explanation(self._cycle)  # its pod is retried, so no run ends with it as the subject
         return self._explain_subject(lines) if len(lines.subjects) == 1 else _Explanation()
 
     def _explain_step(self) -> _Explanation | None:
         """Return the last step's cycle, or its reconcile of a UnitedDeployment, or None if it has neither."""
-        if self._snapshot.step_rows is None:
-            return _Explanation(self._snapshot.presented_cycle)
-        if not self._snapshot.has_uniteddeployments:
+        if self._is_cycle_last_step:
+            return _Explanation(self._cycle)
+        if not self._has_uniteddeployments:
             return None
         reconcile = load_step_reconcile(self.cluster, self.seq, is_saved_run=self._is_saved_run)
         return _Explanation(reconcile=reconcile) if reconcile else None
@@ -249,7 +255,7 @@ class StagePresenter:
         if not cycle_seq:
             return _Explanation()
         is_stale = self._is_stale(cycle_seq, recent)
-        return _Explanation(self._snapshot.presented_cycle, is_earlier=True, is_stale=is_stale)
+        return _Explanation(self._cycle, is_earlier=True, is_stale=is_stale)
 
     def _explain_subject(self, lines: WorkloadLines) -> _Explanation:
         """Return what explains the headline's only subject, or an empty explanation.
@@ -258,15 +264,15 @@ class StagePresenter:
         `_ends_change_of_rules`, but not a DaemonSet's. Only the first is shown if the subject is worse off, or the run
         has evicted or preempted a pod.
         """
-        (line,), latest = lines.subjects, self._snapshot.cycle
+        (line,), latest = lines.subjects, self._cycle_view
         cycle_pod, cycle_seq = latest["pod"] if latest else "", self._get_cycle_seq()
         pending = [pod.key for pod in line.after.pending] if line.after else []
         pod = cycle_pod if cycle_pod in pending else choose_pod(line.after) if pending else ""
         recent = read_recent_run(self.cluster, self._since, self.seq, [pod] if pod else [], cycle_pod)
         is_own = cycle_seq > 0 and recent.cycle_owner == line.owner and not recent.has_harm
-        holds, is_last_step = is_own and not self._is_stale(cycle_seq, recent), self._snapshot.step_rows is None
-        if holds and is_last_step and cycle_pod in recent.failed:
-            return _Explanation(self._snapshot.presented_cycle)  # it has the same verdicts, and the preemption's too
+        holds = is_own and not self._is_stale(cycle_seq, recent)
+        if holds and self._is_cycle_last_step and cycle_pod in recent.failed:
+            return _Explanation(self._cycle)  # it has the same verdicts, and the preemption's too
         if self._explains_wait(line, pod, recent) and (preview := self._preview_pod(pod)):
             return preview
         if recent.has_harm or line.place is Place.WORSE:
@@ -276,9 +282,9 @@ class StagePresenter:
         if not is_own or is_daemon_set(line.owner):
             return _Explanation()
         if holds:
-            return _Explanation(self._snapshot.presented_cycle, is_earlier=not is_last_step)
+            return _Explanation(self._cycle, is_earlier=not self._is_cycle_last_step)
         if self._ends_change_of_rules(lines, cycle_seq):
-            return _Explanation(self._snapshot.presented_cycle, is_earlier=True, is_stale=True, has_only_left=True)
+            return _Explanation(self._cycle, is_earlier=True, is_stale=True, has_only_left=True)
         return _Explanation()
 
     def _explains_wait(self, line: WorkloadLine, pod: str, recent: RecentRun) -> bool:
@@ -311,7 +317,7 @@ class StagePresenter:
 
     def _get_cycle_seq(self) -> int:
         """Return the last event of the latest cycle, or 0 if that cycle is open or came before the latest change."""
-        seq = self._snapshot.cycle["finished_seq"] or 0 if self._snapshot.cycle else 0
+        seq = self._cycle_view["finished_seq"] or 0 if self._cycle_view else 0
         return seq if seq > self._since else 0
 
     def _is_stale(self, cycle_seq: int, recent: RecentRun) -> bool:
@@ -330,22 +336,20 @@ class StagePresenter:
 
         A cycle that the user has stepped or gone to is still shown, even if the run ends with it. A mirror never rests.
         """
-        snapshot = self._snapshot
-        if not snapshot.is_at_rest or self._is_running or hasattr(self.cluster, "mirror"):
+        if not self._is_at_rest or self._is_running or hasattr(self.cluster, "mirror"):
             return False
-        if snapshot.step_rows is not None or snapshot.cycle is None:
+        if not self._is_cycle_last_step or self._cycle_view is None:
             return True
         if self._view.at or self._view.is_replayed:
             return False
         if self.seq <= get_snapshot_seq(self.cluster):
             return True
-        return not is_stepped_by_user(self.cluster, snapshot.cycle["finished_seq"] or 0)
+        return not is_stepped_by_user(self.cluster, self._cycle_view["finished_seq"] or 0)
 
     def _explain_cycle(self, number: int | None) -> _Explanation | None:
         """Return the explanation of the cycle with this number, or None if there is none or it cannot be recomputed."""
-        snapshot = self._snapshot
-        if snapshot.cycle and snapshot.cycle["number"] == number:
-            return _Explanation(snapshot.presented_cycle, is_earlier=snapshot.step_rows is not None)
+        if self._cycle_view and self._cycle_view["number"] == number:
+            return _Explanation(self._cycle, is_earlier=not self._is_cycle_last_step)
         record = cycle_record(self.cluster.pk, number, self.seq) if number else None
         if record is None:
             return None
