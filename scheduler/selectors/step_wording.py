@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from scheduler.analysis.agreement import name_observed_scheduler
 from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange, describe_trigger
-from scheduler.analysis.lives.records import Stretch
+from scheduler.analysis.lives.records import NODE_DELETED, Stretch
 from scheduler.analysis.stepping import is_visible
 from scheduler.engine.clock import SECOND_US, format_second
 from scheduler.engine.controllers.image_pulls import PULL_FAILED
@@ -261,6 +261,8 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
             yield _Clause(_read_key(change), "stay", complement="in ImagePullBackOff", cause="an image does not start")
         elif isinstance(change, EventRecorded):
             yield _Clause(_read_key(change), "get", complement=f"the warning {change.reason}")
+        elif isinstance(change, ObjectDeleted) and _find_cause(event, find_stretch) == NODE_DELETED:
+            yield _Clause(_GARBAGE_COLLECTOR, "delete", _read_key(change), "of a deleted node")
         elif isinstance(change, _ObjectChange) and not names_victims and _begins_deletion(change, "preempted"):
             yield _Clause(_read_key(change), "be", complement="preempted")
         elif isinstance(change, _ObjectChange) and _begins_deletion(change, "evicted"):

@@ -1,5 +1,6 @@
 """The list of what happened in a run."""
 
+import json
 from contextvars import Context
 from itertools import count
 
@@ -11,12 +12,13 @@ from dashboard.board.run_list import wording
 from scheduler import services
 from scheduler.analysis.lives.facts import Fact, Kind
 from scheduler.analysis.lives.run_list import Entry
+from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster
 from scheduler.selectors.lives import reading_lives
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.loading.retention import prune_history
 from tests.dashboard.board.dock.builders import an_object, settle
-from tests.dashboard.board.frames.fetching import fetch_frame
+from tests.dashboard.board.frames.fetching import fetch_frame, fetch_status_text
 from tests.dashboard.board.picture.drawing import build_workload
 from tests.diagnosis.subset_cases import ADAPTIVE, FULL, NODES, build_united
 from tests.scheduler.builders import a_claim, a_cluster, a_deployment, a_node, a_pod, a_storage_class, a_volume
@@ -297,6 +299,16 @@ def test_the_pods_of_a_deleted_node_are_not_evicted(admin_client):
         assert [line["place"] for line in frame["table"]["lines"]] == ["worse", "changed"]
         assert "evict" not in str([frame["table"], frame["run_list"], frame["stage"].get("now")]).lower()
         settle(cluster)
+
+
+def test_a_scenario_leaves_the_pods_of_a_deleted_node_to_the_garbage_collector(admin_client):
+    cluster = a_cluster(2, 0, 0, "demo", more=[a_pod(name, nodeName="node-0") for name in "ab"])
+    step = {"at": "10s", "action": "delete", "object": {"kind": "Node", "metadata": {"name": "node-0"}}}
+    services.scenario_load(cluster.pk, read_scenario("loss.json", json.dumps([step])))
+    services.take_step(cluster.pk)
+    assert "in 50s: The garbage collector deletes 2 pods of a deleted node" in fetch_status_text(admin_client, "demo")
+    settle(cluster)
+    assert read_entries(admin_client)[-2:] == ["node-0 deleted", "2 pods deleted from node-0"]
 
 
 def test_each_kind_of_fact_has_a_wording_and_one_without_does_not_fail(monkeypatch):
