@@ -3,10 +3,13 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 COMMANDS := $(BIN)/podium $(BIN)/kubectl-podium
+# The pip that comes with Python 3.11 takes twice as long, mostly to choose among each package's files.
 PIP_VERSION := 26.3.1
+# Most installed modules are never imported; Python compiles the others when they are.
+INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile
 # `make test DJANGO=6.1` replaces the pinned Django. The next `make` without it installs the pinned one again.
 DJANGO :=
-INSTALL_DJANGO = $(if $(DJANGO),$(BIN)/python -m pip install --quiet --disable-pip-version-check "Django==$(DJANGO).*")
+INSTALL_DJANGO = $(if $(DJANGO),$(INSTALL) "Django==$(DJANGO).*")
 TEST_QUICK ?= not slow
 KUBE_VERSION := 1.34.3
 KUBE := $(VENV)/kubernetes-$(KUBE_VERSION)
@@ -93,16 +96,15 @@ ifneq ($(DJANGO),$(shell cat $(VENV)/.django 2>/dev/null))
 endif
 
 $(VENV)/.runtime: requirements.txt $(BIN)/python | $(COMMANDS)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check -r requirements.txt
+	$(INSTALL) pip==$(PIP_VERSION)
+	$(INSTALL) -r requirements.txt
 	$(INSTALL_DJANGO)
 	@echo $(DJANGO) > $(VENV)/.django
 	@touch $@
 
-# The pip that comes with Python 3.11 takes twice as long, mostly to choose among each package's files.
-# Most installed modules are never imported; Python compiles the others when they are.
 $(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python | $(COMMANDS)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile pip==$(PIP_VERSION)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -r requirements-dev.txt
+	$(INSTALL) pip==$(PIP_VERSION)
+	$(INSTALL) -r requirements-dev.txt
 	$(INSTALL_DJANGO)
 	@echo $(DJANGO) > $(VENV)/.django
 	@touch $@ $(VENV)/.runtime
