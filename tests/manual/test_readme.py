@@ -68,7 +68,7 @@ def test_every_figure_of_the_readme_stands_on_the_page_that_it_links_to():
     figures = list_figures()
     assert figures
     for figure in figures:
-        (page,) = re.findall(r"\]\((docs/[^)#]+)", figure)
+        (page,) = re.findall(r"\]\((docs/evidence/[^)#]+)", figure)
         assert list_numbers(figure)
         assert list_numbers(figure) - list_numbers((ROOT / page).read_text()) == set(), page
 
