@@ -393,3 +393,13 @@ def test_a_node_that_is_back_in_time_keeps_its_pod(is_deleted):
     assert is_on_its_node(world, pod) != is_deleted
     world.run(60)
     assert is_on_its_node(world, pod) != is_deleted
+
+
+def test_a_pod_whose_duration_ended_without_its_node_ends_if_the_node_is_back():
+    template = merge_patch(a_template(), {"metadata": {"annotations": {"podium.dev/duration": "9s"}}})
+    world, pod = delete_node_in_scenario(template=template)
+    world.run(20)
+    world.do(CreateObject("Node", a_node(pod.node_name)))
+    world.run(31)
+    assert pod.name not in world.names()
+    assert encode_checkpoint(world.folded()) == world.checkpoint()

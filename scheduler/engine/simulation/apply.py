@@ -25,6 +25,7 @@ from scheduler.engine.settings import NodeGroupSize
 from scheduler.engine.state.drains import Drain, Drains
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import is_orphaned
 from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.termination import track_stop
 from scheduler.engine.state.uids import retire_uid
@@ -174,6 +175,13 @@ def _track_bound_pod(state: SimulationState, pod: Pod) -> None:
     lifetime = pod.annotations.get(DURATION_ANNOTATION)
     if lifetime and not awaits_image(pod) and (duration := clock.duration_us(lifetime)) is not None:
         state.departures.add(pod.key, state.now_us + duration)
+        _postpone_departure(state, pod)
+
+
+def _postpone_departure(state: SimulationState, pod: Pod) -> None:
+    """Keep a deleted node's pod from ending before its collection is due. It ends then if the node is back."""
+    if is_orphaned(state, pod):
+        state.departures.postpone(pod.key, state.node_timers.evictions.get_due_us(pod.key) or 0)
 
 
 def _untrack_bound_pod(state: SimulationState, pod: Pod) -> None:
@@ -394,6 +402,7 @@ def _plan_eviction(state: SimulationState, happening: events.EvictionPlanned) ->
         state.node_timers.repeating.add(happening.pod)
     if happening.is_orphaned:
         track_stop(state, state.pods[happening.pod])
+        _postpone_departure(state, state.pods[happening.pod])
 
 
 def _plan_node_check(state: SimulationState, happening: events.NodeCheckPlanned) -> None:

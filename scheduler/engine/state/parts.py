@@ -62,6 +62,11 @@ class Departures:
         self._at[key] = at_us
         heapq.heappush(self._heap, (at_us, key))
 
+    def postpone(self, key: str, at_us: int) -> None:
+        """Move the pod's end to `at_us`, if it has an earlier one."""
+        if self._at.get(key, at_us) < at_us:
+            self.add(key, at_us)
+
     def remove(self, key: str) -> None:
         self._at.pop(key, None)
 
