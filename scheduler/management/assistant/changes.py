@@ -11,7 +11,7 @@ from scheduler.analysis.caveats import format_title
 from scheduler.analysis.stepping import examine_snapshot
 from scheduler.diagnosis.unsimulated import find_unsimulated
 from scheduler.engine.admission.writes import find_new_errors, list_change_errors, list_manifest_errors
-from scheduler.engine.commands import OWN_GRACE_PERIOD, DrainNodes
+from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteNodes, DrainNodes
 from scheduler.engine.errors import Invalid, PodiumError, aggregate
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
@@ -85,8 +85,11 @@ class _Copy:
                 self._drain_node(key[2])
             elif action.takes == "name":
                 play_step = prepare_step(state, ScenarioStep(state.now_us, action.stored_name, *key))
-                play_step()
-                self.events += state.take_emitted()
+                if step.action == "delete" and key[0] == "Node":  # an edit is judged by the pods that go with it
+                    self.events += state.handle(DeleteNodes((key[2],)))
+                else:
+                    play_step()
+                    self.events += state.take_emitted()
             else:
                 self._write_object(key, step)
             changed = state.changes.manifests.keys() | state.changes.patches.keys()

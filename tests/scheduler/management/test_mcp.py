@@ -24,7 +24,7 @@ from tests.scheduler.commands import run, written
 from tests.sensitive import CANARY, build_container, build_objects
 from tests.services import ROOT
 from tests.what_if.admission_objects import policy
-from tests.what_if.manifests import deployment, node, pod, pod_spec, quota, running, workload
+from tests.what_if.manifests import budget, deployment, node, pod, pod_spec, quota, running, workload
 from tests.what_if.scaled_workloads import an_autoscaler
 
 DUMP = ROOT / "tests/data/real-1.36/all.json.gz"
@@ -373,3 +373,12 @@ def test_the_command_explains_what_keeps_it_from_starting(capsys, monkeypatch):
     monkeypatch.setattr(command, "find_spec", lambda name: None)
     with pytest.raises(CommandError, match=r'"\.\[mcp\]".*\n.*git\+https'):
         run(capsys, "mcp", "-f", DUMP)
+
+
+@pytest.mark.django_db
+@pytest.mark.sqlite_only
+def test_deleting_a_node_of_a_stored_cluster_counts_against_budgets():
+    objects = [node("a"), node("b"), *running(deployment("web", 3), "a", "a", "b"), budget("web", minAvailable=2)]
+    services.cluster_create("c", objects, settings={"controllers": True, "grace_periods": True})
+    answer = Assistant("--cluster", "c").ask("try_changes", changes=[change("delete", "Node", "a")])
+    assert "default/web would be below its disruption budget" in answer["text"]
