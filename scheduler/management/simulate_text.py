@@ -142,10 +142,10 @@ def list_run_notes(run: Run) -> Iterator[str]:
     evictions = dict(state.node_timers.evictions.dump())
     collections = {key: evictions.pop(key) for key in sorted(list_orphaned_pods(state))}
     timers = {
-        "stop": dict(state.node_timers.stops.dump()),
+        "stop": {key: at_us for key, at_us in state.node_timers.stops.dump() if key not in collections},
         "be evicted for a NoExecute taint": evictions,
         "be removed from a deleted node": collections,
-        "finish": state.departures.dump(),
+        "finish": {key: at_us for key, at_us in state.departures.items() if key not in collections},
     }
     for verb, times_us in timers.items():
         if times_us:

@@ -186,6 +186,12 @@ def test_simulate_ends_although_replicas_would_finish_for_ever(simulate):
     assert "would finish" in simulate([a_node("n1"), a_deployment(template=lasting(a_template(), "5s"))])
 
 
+def test_simulate_gives_a_deleted_nodes_pod_only_one_end(simulate):
+    steps = [{"at": "1s", "action": "delete", "object": a_node("n1")}]
+    text = simulate([a_node("n1"), lasting(a_pod("a"), "5s")], "--grace-periods", "--until", "2s", steps=steps)
+    assert ("would be removed from a deleted node" in text, "would finish" in text) == (True, False)
+
+
 def test_the_pods_of_the_files_wait_before_the_first_step(simulate):
     steps = [{"at": "0s", "action": "delete", "object": a_pod("b")}]
     assert simulate([a_node("n1"), a_pod("a"), a_pod("b")], "-o", "json", steps=steps)["bindings"] == {
