@@ -24,7 +24,10 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "other": (set(Level), "An earlier version of Podium, or a Python caller, gave no code."),
         "pod-limit": ({_UNKNOWN}, "There are more pods than Podium simulates."),
         "pod-starts": ({_UNCHECKED}, "Whether new pods start is not checked."),
-        "pods-start": ({_ASSUMED}, "New pods become ready, no pod finishes, and waiting volumes are provisioned."),
+        "pods-start": (
+            {_ASSUMED},
+            "New pods become ready unless they are known to fail, no pod finishes, and waiting volumes are provisioned.",
+        ),
         "restored-priority": ({_ASSUMED}, "A missing PriorityClass is rebuilt from its pods' priority."),
         "compared-at-end": ({_ASSUMED}, "A fix is judged by the ends of two runs, without and with it."),
         "preempted-meanwhile": ({_ASSUMED}, "The run with a fix preempts pods, which its end need not show."),
