@@ -7,6 +7,7 @@ from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.autoscaling.typeless_pools import find_typeless_pool
 from scheduler.analysis.blockers import describe_absent_nodes
 from scheduler.analysis.coverage import describe_omitted_basics
+from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_held_update, describe_outcome, list_unfinished_rollouts
 from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
@@ -17,7 +18,6 @@ from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage,
 from scheduler.analysis.settling import End, Failures, TimerName, build_timer_name
 from scheduler.analysis.workloads import (
     WorkloadSummary,
-    find_top_owner,
     list_pending_pods,
     list_short_workloads,
     summarize_workloads,
@@ -112,7 +112,6 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     pending = sorted(list_pending_pods(state), key=lambda pod: (pod.key not in lacked, pod.key))
     working = {node.name for node in state.objects("Node")} - list_lost_nodes(state)
     stranded = [] if omits_nodes(state) else [pod for pod in pods if pod.node_name and pod.node_name not in working]
-    evicted = (pod for pod in pods if pod.key in state.node_timers.repeating)
     with reading_lives(cluster, state.seq) as lives:
         seq = min(state.seq, lives.seq)
         outcome, outdated = describe_outcome(lives, seq, summaries), list_unfinished_rollouts(lives, seq)
@@ -129,7 +128,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         short=short,
         unready=tuple(sorted(key for key, summary in summaries.items() if summary.unready)),
         outdated=tuple(outdated),
-        evicted=tuple(sorted({find_top_owner(state, get_key("Pod", pod)) for pod in evicted})),
+        evicted=tuple(sorted(find_looping_owners(state))),
         refused=_list_refused_objects(cluster, state),
         drains=describe_blocked_drains(state),
         typeless_pool=find_typeless_pool(state, pending[0]) if pending else "",

@@ -11,6 +11,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from scheduler import store
+from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import Stretch
 from scheduler.analysis.workload_changes import WorkloadChange, list_waiting
@@ -71,6 +72,7 @@ class WorkloadLine:
     row: Row | None = None  # of the forecast, or of the change's result
     foreseen_harm: str | None = None  # the cause in the saved forecast, if that has found it harmed
     foreseen_remark: str = ""  # what that forecast has found and its run does not show: a block, or a doubt
+    keeps_losing_pods: bool = False  # at the end of a run or a forecast
 
     @property
     def needs_diagnosis(self) -> bool:
@@ -289,7 +291,8 @@ def _judge_result(
         if result:
             is_own = bool(row and row.effects) and (affected is None or owner in affected)
             is_incidental = not (is_own or (is_lacking and owner in result.updated))
-        lines[owner] = replace(line, place=place, is_lacking=is_lacking, is_incidental=is_incidental, row=row)
+        line = replace(line, place=place, is_lacking=is_lacking, is_incidental=is_incidental, row=row)
+        lines[owner] = _mark_looping(line) if owner in end.evicted else line
 
 
 def _is_worse(line: WorkloadLine, *, has_edit: bool) -> bool:
@@ -332,7 +335,14 @@ def list_forecast_lines(pair: RunPair) -> list[WorkloadLine]:
     """Return a line for each workload or bare pod, comparing the ends of the runs without and with the change."""
     rows = {row.owner: row for row in get_table(pair).rows}
     old, new = (summarize_workloads(fork(run.after)) for run in (pair.without, pair.edited))  # requests share the runs
-    return [_compare_ends(owner, old.get(owner), new.get(owner), rows.get(owner)) for owner in {**new, **rows}]
+    lines = (_compare_ends(owner, old.get(owner), new.get(owner), rows.get(owner)) for owner in {**new, **rows})
+    looping = find_looping_owners(fork(pair.edited.after))
+    return [_mark_looping(line) if line.owner in looping else line for line in lines]
+
+
+def _mark_looping(line: WorkloadLine) -> WorkloadLine:
+    """Return the line of a workload whose pods are evicted over and over, although its counts may be whole."""
+    return replace(line, place=min(line.place, Place.TROUBLED), is_lacking=True, keeps_losing_pods=True)
 
 
 def _compare_ends(

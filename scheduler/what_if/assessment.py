@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.caveats import Caveat, Level, format_title, select_level
+from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.health import Health
 from scheduler.analysis.lost_nodes import explain_unreplaced, list_lost_nodes
 from scheduler.analysis.operators import describe_replacements
@@ -72,6 +73,7 @@ from scheduler.what_if.node_loss import find_stranding
 from scheduler.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements, mark_daemon_nodes
 from scheduler.what_if.preemptions import Preemptions
 from scheduler.what_if.result import (
+    EVICTION_LOOP,
     FAILING,
     UNCHECKED_STARTS,
     Failure,
@@ -374,6 +376,8 @@ class Assessment:
         if change.is_required and not (failure or change.fails):
             failure = self._explain_denial(key)
         is_rejected = change.is_required and any(pod.key in self._rejected for pod in after.pods)
+        if not (failure or is_rejected or change.fails) and self._is_in_eviction_loop(change):
+            failure = EVICTION_LOOP
         if failure or is_rejected or change.fails:
             result.status = "degraded" if result.after else "down"
             if failure:
@@ -408,6 +412,16 @@ class Assessment:
         if result.status == "updated" and before.ready and were_all_unready(updated, after):
             result.down_seconds = 0
         return result
+
+    @cached_property
+    def _looping_owners(self) -> tuple[set[ObjectKey], set[ObjectKey]]:
+        """The owners whose pods are evicted over and over, without the change and with it."""
+        return find_looping_owners(self.run.before), find_looping_owners(self.run.after)
+
+    def _is_in_eviction_loop(self, change: WorkloadChange) -> bool:
+        """Return whether the workload keeps losing pods, and either must run or did not lose them before."""
+        (was, now), owner = self._looping_owners, change.after.owner
+        return owner in now and (change.is_required or owner not in was)
 
     def _explain_new_job_failure(self, key: ObjectKey) -> str:
         return "" if explain_job_failure(self.run.before, key) else explain_job_failure(self.run.after, key)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.review import UNCHECKED_CLOUD
 from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.health import Health
 from scheduler.analysis.idle import DRAIN_FAILURE
 from scheduler.analysis.lost_nodes import list_lost_nodes
@@ -35,6 +36,7 @@ from scheduler.what_if.pictures import complete_map, list_later_tiles, list_plac
 from scheduler.what_if.profile import measure_side
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import (
+    EVICTION_LOOP,
     FAILING,
     UNCHECKED_STARTS,
     Difference,
@@ -86,6 +88,8 @@ def compare_states(
         replicas = new[row.controller]
         no_node = judge_no_node(after, replicas.pending[-1]) if replicas.pending and number < MAX_DOUBTED else None
         find_shortfall(after, row.controller, replicas, no_node).copy_to(row)
+    if is_settled:
+        _fail_eviction_loops(before, after, result.workloads)
     result.add_caveats(*(Caveat.unknown("unknown-edit", text) for text in doubts))
     result.workloads = merge_by_owner(result.workloads)
     if not is_settled:
@@ -123,6 +127,15 @@ def add_maps(result: Result, old: Simulation, new: Simulation, lost: Collection[
     result.pictures.nodes = record_nodes(old, new)
     result.pictures.is_comparison = True
     complete_map(result, old)
+
+
+def _fail_eviction_loops(before: Simulation, after: Simulation, rows: Iterable[WorkloadResult]) -> None:
+    """Fail the workloads that keep losing pods, unless they did before and have not been changed."""
+    was, now = find_looping_owners(before), find_looping_owners(after)
+    for row in (row for row in rows if row.key in now and row.status not in FAILING):
+        if row.key not in was or is_updated(before.cluster.get(*row.controller), after.cluster.get(*row.controller)):
+            row.status, row.down_seconds = "degraded" if row.after else "down", None
+            EVICTION_LOOP.copy_to(row)
 
 
 def _judge_copies(before: Simulation, after: Simulation, summary: WorkloadSummary) -> Caveat | None:

@@ -9,6 +9,7 @@ from scheduler.what_if.deleted_claims import DELETED_CLAIMS
 from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.fit_errors import capitalize_phrase
 from scheduler.what_if.result import (
+    EVICTION_LOOP,
     FAILING,
     Result,
     Verdict,
@@ -99,5 +100,7 @@ def has_only(result: Result, level: Level, *codes: str) -> bool:
 
 def looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:
     """Return whether a failing workload has all its pods on nodes, so that only the run knows what is wrong."""
+    if row.reason == EVICTION_LOOP.reason:  # the state has the next eviction
+        return False
     replicas = assessment.counts.get(row.controller)
     return replicas is not None and not (replicas.missing or replicas.pending) and bool(replicas.pods)

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from scheduler.analysis.autoscaling.review import Launch
 from scheduler.analysis.causes import label_change
 from scheduler.analysis.caveats import Caveat, Level, Parts, TextPart, find_option, format_parts, format_title
+from scheduler.analysis.eviction_loops import KEEPS_LOSING_PODS
 from scheduler.analysis.health import Health, describe_replicas, format_replicas, judge_health
 from scheduler.analysis.node_bricks import (
     PictureNode,
@@ -128,7 +129,7 @@ class WorkloadResult(Subject):
     def status_label(self) -> str:
         """The status for people. After a release, one that fails with all its replicas ready still has old pods."""
         is_stuck = self.status == "degraded" and self.fewest_ready is not None and not self.is_short
-        return STUCK if is_stuck else self.status
+        return STUCK if is_stuck and self.reason != EVICTION_LOOP.reason else self.status
 
     @property
     def noun(self) -> str:
@@ -181,6 +182,9 @@ class Failure(NamedTuple):
         row.cause, row.reason, row.explanation = self.cause, self.reason, self.explanation or self.cause
         row.clause = self.clause or (UNSET if self.reason else self.cause)
         row.lacks_room, row.sequel = self.lacks_room or UNSET, self.sequel or UNSET
+
+
+EVICTION_LOOP = Failure(KEEPS_LOSING_PODS, reason="it keeps losing pods to a NoExecute taint")
 
 
 class ObjectProblem(Subject):

@@ -3,7 +3,7 @@
 from enum import Enum, auto
 
 _IRREGULAR_PAST = {"become": "became", "fit": "fit", "get": "got", "go": "went", "lose": "lost", "set": "set"}
-_IRREGULAR_PAST |= {"have": "had", "shrink": "shrank", "stop": "stopped"}
+_IRREGULAR_PAST |= {"have": "had", "keep": "kept", "shrink": "shrank", "stop": "stopped"}
 
 
 class Tense(Enum):

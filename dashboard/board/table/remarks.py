@@ -3,6 +3,7 @@
 from collections import Counter, defaultdict
 from collections.abc import Iterable
 
+from scheduler.analysis.eviction_loops import KEEPS_LOSING_PODS
 from scheduler.analysis.lives.records import Stretch
 from scheduler.analysis.run_obstacles import explain_old_pods
 from scheduler.analysis.workloads import find_top_owner, summarize_workload
@@ -99,8 +100,8 @@ def _explain_unlisted(state: Simulation, line: WorkloadLine, end: RunEnd | None)
     if end and line.after and line.owner in end.outdated:
         why = end.why_outdated or explain_old_pods(state, summarize_workload(state, line.owner))
         return f"It has old pods: {why}." if why else "It has old pods."
-    if end and line.owner in end.evicted:
-        return "It keeps losing pods."
+    if line.keeps_losing_pods:
+        return KEEPS_LOSING_PODS
     if end and line.owner in end.stranded:
         return "Its node is down or missing."
     if line.place is not Place.WORSE or (line.after is None and (line.exits or (row and row.preemptions))):

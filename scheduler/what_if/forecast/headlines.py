@@ -26,9 +26,8 @@ def group_rows(table: Table) -> list[list[Row]]:
         if row.is_harmed and row.is_short:
             groups.setdefault("short", []).append(row)
         elif row.is_harmed or row.rank is Rank.INTERRUPTED:
-            groups.setdefault(
-                (row.rank, row.owner[0] == "Pod", row.is_unseen, row.has_failed, row.edited is None), []
-            ).append(row)
+            failure = row.is_unseen, row.has_failed, row.is_harmed and row.keeps_losing_pods
+            groups.setdefault((row.rank, row.owner[0] == "Pod", failure, row.edited is None), []).append(row)
         elif row.effects and not (row.rank is Rank.DELETED and row.owner[0] == "Pod"):
             groups.setdefault((row.rank, row.effects[0].fate), []).append(row)
     return list(groups.values())
@@ -109,6 +108,8 @@ def _describe_failure(row: Row, number: int, tense: Tense, event_tense: Tense) -
         return event_tense.inflect("fail")
     if row.is_unseen:
         return "would not run in a real cluster"
+    if row.keeps_losing_pods:
+        return f"{tense.inflect('keep', number)} losing pods"
     if row.owner[0] == "Pod":
         return _describe_pod_end(row, number, tense)
     if row.edited is None or row.rank is Rank.LOST:

@@ -9,6 +9,7 @@ from weakref import WeakKeyDictionary
 
 from scheduler.analysis.broken_rules import BrokenRule, list_broken_rules
 from scheduler.analysis.caveats import Level, format_parts, format_shared, select_level
+from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.health import Health
 from scheduler.analysis.lives.causes import describe_eviction
 from scheduler.analysis.lost_nodes import list_lost_nodes
@@ -87,6 +88,7 @@ class Row:
     recovers: bool = False  # whether it lacks some of its pods for a while; only a forecast knows
     replaced: int = 0  # the running pods that it replaces besides those that it places
     is_doubted: bool = False  # whether `reason` says why a real cluster may differ
+    keeps_losing_pods: bool = False  # whether the run ends with pods of it that are evicted over and over
 
     @property
     def ready_without(self) -> str:
@@ -170,6 +172,7 @@ class TableBuilder:
         self._new = discount_gangs(self._state, summarize_workloads(self._state))
         self._ends = compare_nodes(old, self._state)
         self._stuck = list_stuck_deletions(old, self._state)
+        self._looping = find_looping_owners(self._state)
         self.rows: dict[ObjectKey, Row] = {}
         for name, end in sorted(self._ends.items()):
             for sign, counts in ((-1, end.lost), (1, end.gained)):
@@ -183,6 +186,7 @@ class TableBuilder:
     def get_row(self, owner: ObjectKey) -> Row:
         if owner not in self.rows:
             self.rows[owner] = Row(owner, self._old.get(owner), self._new.get(owner), [])
+            self.rows[owner].keeps_losing_pods = owner in self._looping
         return self.rows[owner]
 
     def add_effects(self, effects: Sequence[Effect], differences: Differences, edited: Iterable[ObjectKey]) -> None:
