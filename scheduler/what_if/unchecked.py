@@ -29,7 +29,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.inert_kinds import INERT_KINDS
 from scheduler.engine.objects.kinds import select_kinds
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.pods import get_readiness, is_active, is_node_bound
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.listing import is_hand_written, omits_pods
@@ -44,6 +44,7 @@ from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.what_if.admission.reviews import has_reviewers, review_request
 from scheduler.what_if.run import Run
+from scheduler.what_if.tense import Tense
 
 LATENT_CODES = ("breaks-at-restart", "node-shrunk", "node-controller")
 """The caveats that last only as long as the edited objects stay as they are."""
@@ -179,15 +180,29 @@ def judge_node_changes(before: Simulation, after: Simulation) -> Iterator[Caveat
     for new in list_nodes(after):
         if isinstance(old := before.cluster.get("Node", "", new.name), Node) and old != new:
             pods = (info.pod for info in after.cluster.pods_on(new.name))
-            pods = (pod for pod in pods if not pod.is_terminating and not is_node_bound(pod))
-            pods = (pod for pod in pods if is_down(new) or not explain_staying(after, pod, is_eviction=False))
-            if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
-                text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
-                yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.")
+            pods = (pod for pod in pods if is_active(pod) and not is_node_bound(pod))
+            pods = (pod for pod in pods if _is_evicted(new, pod) and not _is_evicted(old, pod))
+            if evicted := sum(_is_overlooked(after, new, pod) for pod in pods):
+                staying = f"{count(evicted, 'pod')} of {new.name}, which {Tense.PRESENT.inflect('stay', evicted)} here"
+                advice = " Ask What-if about its outage." if is_down(new) else ""
+                yield Caveat.unknown("node-controller", f"Kubernetes would evict or lose {staying}.{advice}")
             shrunk = Counter(node_allocatable(old)) - Counter(node_allocatable(new))
             if lacking := list_overcommitted(after, new, shrunk):
                 text = f"The pods on {new.name} request more {join_words(lacking)} than it now has. They stay here, but"
                 yield Caveat.unknown("node-shrunk", f"{text} a restarted kubelet fails those that do not fit.")
+
+
+def _is_overlooked(state: Simulation, node: Node, pod: Pod) -> bool:
+    """Return whether the simulated node controllers have not acted on a pod that its node's state would cost.
+
+    They are off in the clusters of early releases, and they leave an imported state as it is.
+    """
+    if state.node_timers.evictions.get_due_us(pod.key) is not None:
+        return False
+    if is_down(node):
+        is_marked = get_readiness(pod) is False or pod.key in state.unmarked_pods
+        return not (state.settings.has_node_lifecycle and is_marked)
+    return not explain_staying(state, pod, is_eviction=False)
 
 
 def _is_evicted(node: Node, pod: Pod) -> bool:
