@@ -26,7 +26,14 @@ from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.workload_lines import Place, WorkloadLine, load_workload_lines
 from scheduler.services.accounts.withholding import screen_outcome
 from scheduler.what_if.forecast.differences import Fate
-from scheduler.what_if.forecast.headlines import PREEMPTED, describe_covers, describe_rest, describe_rows, group_rows
+from scheduler.what_if.forecast.headlines import (
+    PREEMPTED,
+    describe_covers,
+    describe_overdue,
+    describe_rest,
+    describe_rows,
+    group_rows,
+)
 from scheduler.what_if.forecast.table import Rank, Row
 from scheduler.what_if.tense import Tense
 
@@ -156,7 +163,11 @@ class _Report:
         effect = self.effects or stuck or self._describe_without_subject()
         losses = "" if self._page.is_board(cluster) else self._end.losses.unreplaced  # the table has those
         broken = f"{capitalize(clause)}." if (clause := format_broken_rules(result.table.broken_rules)) else ""
-        problems = join_sentences(stuck if self.effects else "", broken, self._describe_doubt(), losses, self.older)
+        late = [owner for owner in result.table.overdue if owner not in self._end.overdue]  # `older` has the others
+        overdue = f"{capitalize(describe_overdue(late, Tense.PAST))}." if late else ""
+        problems = join_sentences(
+            stuck if self.effects else "", broken, overdue, self._describe_doubt(), losses, self.older
+        )
         return Headline(
             effect,
             join_sentences(problems, *self._count_disruptions()),

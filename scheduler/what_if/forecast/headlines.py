@@ -84,6 +84,13 @@ def describe_covers(table: Table, tense: Tense) -> str:
     return "; ".join(cover.format_clause(tense) for cover in table.covers[:_MAX_COVERS])
 
 
+def describe_overdue(owners: Sequence[ObjectKey], tense: Tense) -> str:
+    """Return the clause about the rollouts that pass their progress deadlines, or "" for none."""
+    noun, deadlines = ("rollouts", "their progress deadlines") if owners[1:] else ("rollout", "its progress deadline")
+    verb = tense.inflect("exceed", len(owners))
+    return f"the {noun} of {list_objects(owners, 2)} {verb} {deadlines}" if owners else ""
+
+
 def describe_rest(table: Table, tense: Tense) -> str:
     """Return the clause of a table without a group."""
     rows = [row for row in table.rows if row.rank is not Rank.DELETED]

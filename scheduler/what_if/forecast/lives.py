@@ -21,6 +21,7 @@ from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.deadlines import passes_deadline
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
 _PARKED = (UNSCHEDULABLE, GATED)
@@ -69,6 +70,7 @@ class PodLives:
         self.by_name: dict[str, list[PodLife]] = {}
         self.failed: set[ObjectKey] = set()  # pods and Jobs, whose later deletion would hide that
         self.requeued: set[str] = set()  # the pods that leave Unschedulable or their gate
+        self.overdue: set[ObjectKey] = set()  # the top-level owners of the rollouts that pass their progress deadlines
         self._updated: dict[str, Pod] = {}  # waiting pods that were edited, but have no life yet
         self._deleted_nodes: set[str] = set()
 
@@ -94,6 +96,9 @@ class PodLives:
             case ObjectPatched(object_kind="Pod") if is_in_place_patch(change.patch):
                 for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
                     life.is_updated = True
+            case ObjectPatched() if passes_deadline(change):
+                key = change.object_kind, change.namespace, change.name
+                self.overdue.add(find_top_owner(self._state, key, self._source))
             case ObjectDeleted(object_kind="Node"):
                 self._deleted_nodes.add(change.name)
             case ObjectAdded(object_kind="Node") if self._deleted_nodes:

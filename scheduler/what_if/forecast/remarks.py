@@ -1,4 +1,4 @@
-"""Words what a forecast finds besides its table: broken rules, budgets, durations and autoscalers."""
+"""Words what a forecast finds besides its table: deadlines, broken rules, budgets, durations and autoscalers."""
 
 from collections.abc import Iterator
 
@@ -15,6 +15,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER_KIND
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.what_if.durations import is_slowed_by_readiness
+from scheduler.what_if.forecast.headlines import describe_overdue
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.table import get_table, select_effects
 from scheduler.what_if.result import FAILING, merge_by_owner
@@ -26,7 +27,8 @@ _LONG_WAIT_US = 10 * SECOND_US  # the longest backoff
 def list_remarks(pair: RunPair, tense: Tense) -> list[str]:
     """Return clauses about what the table's rows do not show."""
     describers = _describe_broken_rules, _describe_budgets, _describe_autoscalers, _describe_duration, _describe_waits
-    return [clause for describe in describers for clause in describe(pair, tense)]
+    clauses = (clause for describe in describers for clause in describe(pair, tense))
+    return list(filter(None, [describe_overdue(get_table(pair).overdue, tense), *clauses]))
 
 
 def _describe_broken_rules(pair: RunPair, tense: Tense) -> Iterator[str]:

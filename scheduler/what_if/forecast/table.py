@@ -118,6 +118,7 @@ class Table:
     requeued: Sequence[ObjectKey] = ()  # the pods that get another attempt because of the change, and stay Pending
     covers: Sequence[Cover] = ()  # of the new or changed policies, if there is no row
     broken_rules: Sequence[BrokenRule] = ()  # the required ones that do not hold at the end
+    overdue: Sequence[ObjectKey] = ()  # the rows' owners whose rollouts pass their progress deadlines on the way
 
 
 _tables: WeakKeyDictionary[RunPair, Table] = WeakKeyDictionary()
@@ -281,7 +282,8 @@ class TableBuilder:
         waiting = [get_key("Pod", pod) for pod in requeued if not pod.node_name]
         covers = [] if rows or waiting else list_covers(self._old_state, self._state, written)
         broken = list_broken_rules(self._old_state, self._state, self._old, self._new, self.rows)
-        return Table(rows, self._ends, short, stuck, waiting, covers, broken)
+        overdue = sorted(self._lives.overdue & self.rows.keys())
+        return Table(rows, self._ends, short, stuck, waiting, covers, broken, overdue)
 
     def _only_changes_owner(self, row: Row) -> bool:
         """Return whether one run lacks the owner, but has all its pods in place, as after `--cascade=orphan`."""
