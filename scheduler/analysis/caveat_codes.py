@@ -306,3 +306,6 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
     },
 }
 """The levels and the meaning of each code, by the headings of the reference page."""
+
+RISK_CODES = ("breaks-at-restart", "node-shrunk")
+"""The unknowns that warn of a later event. They cast no doubt on what the run shows."""

@@ -2,7 +2,8 @@
 
 from msgspec import Struct
 
-from scheduler.analysis.caveats import Level, select_level
+from scheduler.analysis.caveat_codes import RISK_CODES
+from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.engine.formatting import join_sentences, list_some, name_objects
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.deleted_claims import DELETED_CLAIMS
@@ -45,6 +46,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     has_stuck_drain: bool = False  # pods stay Terminating on a drained node that is not ready
     blocked: tuple[tuple[ObjectKey, str], ...] = ()  # the first workloads that block the edit, each with the cause
     doubts: tuple[tuple[ObjectKey, str], ...] = ()  # the first for which a real cluster may differ, likewise
+    has_only_risks: bool = False  # whether it is `unknown` only because of what may happen after the run
 
     @property
     def text(self) -> str:
@@ -55,12 +57,19 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
         return self.reason if not self.reason or self.reason.endswith(".") else f"{capitalize_phrase(self.reason)}."
 
 
+def list_unknowns(result: Result) -> list[Caveat]:
+    """Return the doubts about the run, and then the later risks."""
+    return sorted(select_level(result.caveats, Level.UNKNOWN), key=lambda caveat: caveat.code in RISK_CODES)
+
+
 def list_caveat_texts(result: Result) -> list[str]:
-    """Return the first doubt, the subjects of the others, and the assumptions that an outcome's details state."""
-    texts = [caveat.shared_text for caveat in select_level(result.caveats, Level.UNKNOWN)[:1]]
-    later = (caveat.subject for caveat in select_level(result.caveats, Level.UNKNOWN)[1:] if caveat.subject)
-    if names := list_some(name_objects(subject.key for subject in later)):
-        texts.append(f"Also in doubt: {names}.")
+    """Return the first unknown, the subjects of the others, and the assumptions that an outcome's details state."""
+    unknowns = list_unknowns(result)
+    texts = [caveat.shared_text for caveat in unknowns[:1]]
+    for label, is_risk in (("in doubt", False), ("at risk", True)):
+        later = (caveat.subject for caveat in unknowns[1:] if (caveat.code in RISK_CODES) == is_risk)
+        if names := list_some(name_objects(subject.key for subject in later if subject)):
+            texts.append(f"Also {label}: {names}.")
     texts += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
     texts += [caveat.text for caveat in result.caveats if caveat.code in (DELETED_CLAIMS, "abandoned-claims")]
     texts += [caveat.text for caveat in result.caveats if caveat.code == "ignored-fields" and caveat.subject]
@@ -91,6 +100,7 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         blocked_nodes=tuple(sorted(assessment.blocked_nodes)),
         has_stuck_drain=bool(assessment.stuck_pods),
         is_latent=is_hidden and not (doubted or result.blockers) and has_only(result, Level.UNKNOWN, *LATENT_CODES),
+        has_only_risks=result.verdict == "unknown" and has_only(result, Level.UNKNOWN, *RISK_CODES),
     )
 
 

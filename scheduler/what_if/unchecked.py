@@ -6,6 +6,7 @@ from typing import cast
 
 import msgspec
 
+from scheduler.analysis.caveat_codes import RISK_CODES
 from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.operators import is_rolled_out
 from scheduler.analysis.preparation import choose_samples
@@ -46,7 +47,7 @@ from scheduler.what_if.admission.reviews import has_reviewers, review_request
 from scheduler.what_if.run import Run
 from scheduler.what_if.tense import Tense
 
-LATENT_CODES = ("breaks-at-restart", "node-shrunk", "node-controller")
+LATENT_CODES = (*RISK_CODES, "node-controller")
 """The caveats that last only as long as the edited objects stay as they are."""
 ADMISSION_INPUTS = (POLICY, BINDING, *WEBHOOK_KINDS, "Service", "Namespace")
 _DEPENDENTS_UNKNOWN = "what depends on it is not simulated, and may fail later."

@@ -213,7 +213,7 @@ class _Report:
         if outcome is None or outcome.is_cut_short or not outcome.is_hidden:
             return self._result.unsimulated
         if outcome.verdict == "unknown" and outcome.reason:
-            return f"A real cluster may differ. {outcome.explanation}"
+            return join_sentences("" if outcome.has_only_risks else "A real cluster may differ.", outcome.explanation)
         return "" if self._is_worse or self._hidden_failure else outcome.played_heading or outcome.heading
 
 

@@ -2,12 +2,12 @@
 
 from msgspec.structs import replace
 
-from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.caveats import Caveat
 from scheduler.engine.formatting import strip_markup
 from scheduler.what_if.assessment import list_all_workloads, list_short
 from scheduler.what_if.comparison import add_maps
 from scheduler.what_if.drawn_nodes import record_nodes
-from scheduler.what_if.edit_outcome import EditOutcome, list_caveat_texts
+from scheduler.what_if.edit_outcome import EditOutcome, list_caveat_texts, list_unknowns
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.headlines import describe_rows
 from scheduler.what_if.forecast.marks import mark_pods, replace_marks
@@ -27,8 +27,9 @@ def complete_result(pair: RunPair, outcome: EditOutcome) -> Result:
     result, old, new = pair.result, pair.without.after, pair.edited.after
     heading, details = strip_markup(outcome.heading), strip_markup(outcome.details)
     if outcome.heading in list_caveat_texts(result):  # a doubt can have several sentences
-        heading, details = "The outcome is unknown", strip_markup(outcome.text)
-    if (doubts := select_level(result.caveats, Level.UNKNOWN)) and not (outcome.is_cut_short or pair.undecided):
+        heading = "The change leaves a risk" if outcome.has_only_risks else "The outcome is unknown"
+        details = strip_markup(outcome.text)
+    if (doubts := list_unknowns(result)) and not (outcome.is_cut_short or pair.undecided):
         result.caveats[result.caveats.index(doubts[0])] = replace(doubts[0], is_told=True)  # see `list_caveat_texts`
     result.verdict = outcome.verdict
     result.record_summary(Summary(heading.removesuffix(".")).add(details))

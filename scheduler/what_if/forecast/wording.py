@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from scheduler.analysis.caveat_codes import RISK_CODES
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.own_schedulers import get_scheduler_name, name_schedulers
 from scheduler.analysis.stuck_pods import explain_stuck_pods
@@ -17,7 +18,7 @@ from scheduler.engine.formatting import (
     list_some,
 )
 from scheduler.engine.objects import ObjectKey
-from scheduler.what_if.edit_outcome import EditOutcome, has_only, judge_outcome, list_caveat_texts
+from scheduler.what_if.edit_outcome import EditOutcome, has_only, judge_outcome, list_caveat_texts, list_unknowns
 from scheduler.what_if.forecast.headlines import describe_covers, describe_rest, describe_rows, order_groups
 from scheduler.what_if.forecast.node_ends import list_bindings
 from scheduler.what_if.forecast.pairs import RunPair
@@ -77,7 +78,7 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         clauses.insert(0, describe_blockers(pair, tense))
     launches = describe_launches(result.launches, tense=tense)
     if result.verdict == "unknown" and not (clauses or pair.assessment.deleted_claims):
-        doubt = select_level(result.caveats, Level.UNKNOWN)[0]  # a warning about the input says nothing of the edit
+        doubt = list_unknowns(result)[0]  # a warning about the input says nothing of the edit
         heading = _INCOMPLETE_INPUT if doubt.code == "input-omission" else caveats.pop(0)
     else:
         heading = capitalize(clauses.pop(0) if clauses else _describe_no_effect(pair, tense))
@@ -89,11 +90,25 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         if claims := pair.assessment.deleted_claims:
             heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
         if result.verdict == "unknown":
-            heading += _name_gates(pair) or ", but a real cluster may differ"
+            heading += _name_gates(pair) or _describe_doubt(pair)
         heading += "."
     clauses += [table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     return heading, join_sentences(*list_causes(pair), *caveats, *others)
+
+
+def _describe_doubt(pair: RunPair) -> str:
+    """Return how the heading of an unknown outcome ends. A later risk is no doubt, and is left to the details."""
+    doubts = [caveat for caveat in list_unknowns(pair.result) if caveat.code not in RISK_CODES]
+    if not doubts:
+        return ""
+    table = get_table(pair)
+    told = {row.owner for rows in order_groups(table, pair.targets)[:1] for row in rows}
+    others = {row.owner for row in table.rows} - told
+    subjects = {caveat.subject.key if caveat.subject else None for caveat in doubts}
+    if told and subjects <= others:
+        return f", and a real cluster may differ for {list_objects(sorted(others & subjects), 1)}"
+    return ", but a real cluster may differ"
 
 
 def _name_gates(pair: RunPair) -> str:
