@@ -184,7 +184,11 @@ class Failure(NamedTuple):
         row.lacks_room, row.sequel = self.lacks_room or UNSET, self.sequel or UNSET
 
 
-EVICTION_LOOP = Failure(KEEPS_LOSING_PODS, reason="it keeps losing pods to a NoExecute taint")
+EVICTION_LOOP = Failure(
+    KEEPS_LOSING_PODS,
+    reason="it keeps losing pods to a NoExecute taint",
+    explanation="Its new pods go to a node whose NoExecute taint they tolerate only for a time.",
+)
 
 
 class ObjectProblem(Subject):
