@@ -21,7 +21,7 @@ def test_the_fullest_quotas_show_and_a_button_has_the_rest(visit, writer):
     page = board(visit(reduced_motion="reduce").log_in())
     tags = page.locator(".workload-policies > span")
     others = [f"quota q{pods}: 2 of {pods} pods" for pods in range(3, 6)]
-    expect(tags).to_have_text(["quota q2 has reached a limit: 2 of 2 pods", *others])
+    expect(tags).to_have_text(["quota q2 would reach a limit: 2 of 2 pods", *others])
     assert find_layout_faults(page, (LAPTOP, PHONE)) + violations_in_both(page) == []
     page.get_by_role("button", name="+2 more").press("Enter")
     expect(tags).to_have_count(6)

@@ -113,14 +113,15 @@ function buildTags({ subsets, rules }, isSelected, room) {
 
 /**
  * Return the tags of the quotas and LimitRanges. A button shows those beyond the first `most`.
- * @param {PolicyTag[]} policies @param {number} most @param {boolean} isOpen
+ * @param {PolicyTag[]} policies @param {number} most @param {boolean} isOpen @param {boolean} isForecast
  */
-export function buildPolicies(policies, most, isOpen) {
+export function buildPolicies(policies, most, isOpen, isForecast) {
+  const full = isForecast ? ' would reach a limit' : ' has reached a limit';
   const rest = policies.length - most;
   const label = isOpen ? 'Show fewer' : `+${count(rest)} more`;
   const tags = policies.slice(0, isOpen ? Infinity : most)
     .map(({ name, text, is_full: isFull }) =>
-      h('span', { 'data-full': isFull }, h('b', {}, name, isFull ? ' has reached a limit' : null), text, ' ')
+      h('span', { 'data-full': isFull }, h('b', {}, name, isFull ? full : null), text, ' ')
     );
   if (rest <= 0) return tags;
   const toggle = h('button', { type: 'button', 'aria-expanded': String(isOpen) }, label);

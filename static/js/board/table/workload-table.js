@@ -150,11 +150,11 @@ class WorkloadTable extends HTMLElement {
 
   /** Draw the quotas and LimitRanges, and return the px that they take from the lines. A long table keeps its room. */
   drawPolicies() {
-    const { lines = [], policies = [] } = this.table ?? {};
+    const { lines = [], policies = [], is_forecast: isForecast = false } = this.table ?? {};
     setProps(this.policies, { hidden: !policies.length });
     if (!policies.length) return 0;
     const most = lines.length > MOST_LINES ? 1 : MOST_POLICIES;
-    morphInert(this.policies, ...buildPolicies(policies, most, this.showsAllPolicies));
+    morphInert(this.policies, ...buildPolicies(policies, most, this.showsAllPolicies, isForecast));
     return this.showsAllPolicies ? 0 : this.policies.offsetHeight;
   }
 
