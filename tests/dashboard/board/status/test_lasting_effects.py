@@ -17,6 +17,7 @@ from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.dashboard.board.status.status_line import read_note, read_sentence
 from tests.dashboard.board.table.reading import read_causes, read_harmed
+from tests.scheduler.builders import a_pod
 from tests.what_if import manifests as build
 from tests.what_if.asking import read
 
@@ -120,3 +121,12 @@ def test_a_later_risk_casts_no_doubt_on_the_run(tmp_path, admin_client):
         assert note.startswith("StatefulSet default/db keeps running, but breaks if its pods are replaced")
         assert forecast_last(cluster).outcome.verdict == "unknown"
         finish_run(cluster)
+
+
+def test_a_doubt_about_another_workload_names_it(tmp_path, admin_client):
+    owner = {"apiVersion": "example.com/v1", "kind": "Cache", "name": "redis", "uid": "1", "controller": True}
+    owned = merge_patch(a_pod("redis-0", nodeName="a"), {"metadata": {"ownerReferences": [owner]}})
+    cluster = start(tmp_path, build.node("a"), build.node("b"), owned, *build.running(build.deployment("web", 1), "a"))
+    patch(cluster, NODE, TAINTED)
+    doubt = "default/web would be down for a while, and a real cluster may differ for default/redis."
+    assert read_line(admin_client)[0].endswith(doubt)
