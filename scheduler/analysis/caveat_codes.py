@@ -26,7 +26,8 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "pod-starts": ({_UNCHECKED}, "Whether new pods start is not checked."),
         "pods-start": (
             {_ASSUMED},
-            "New pods become ready unless they are known to fail, no pod finishes, and waiting volumes are provisioned.",
+            "New pods become ready unless they are known to fail, no pod finishes, "
+            "and waiting volumes are provisioned.",
         ),
         "restored-priority": ({_ASSUMED}, "A missing PriorityClass is rebuilt from its pods' priority."),
         "compared-at-end": ({_ASSUMED}, "A fix is judged by the ends of two runs, without and with it."),
