@@ -104,7 +104,7 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
     except (msgspec.DecodeError, RecursionError) as error:
         return refuse(f"Invalid command: {error}.", 400)
     except KeyError:
-        return refuse(f"Unknown command {order.command!r}. Valid commands: {', '.join(COMMANDS)}.", 400)
+        return refuse(f"Unknown command {order.command!r}. Valid commands: {', '.join([*COMMANDS, *_TRIES])}.", 400)
     if order.at is not None and order.head is not None and order.command in _EDITS:
         carry_out = partial(_edit_past, order.at, order.head)
     elif order.at is not None and order.command not in (*OF_THE_PAST, _TRY_WEIGHTS, *_DOCK_EDITS):
