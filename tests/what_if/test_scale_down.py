@@ -15,7 +15,7 @@ from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, require
 from tests.engine.autoscalers.karpenter.manifests import GPU, instance_type
 from tests.what_if.asking import ask, load
-from tests.what_if.manifests import HOSTNAME, apart, budget, node, pod, spread, workload
+from tests.what_if.manifests import HOSTNAME, apart, budget, deployment, node, pod, running, spread, workload
 from tests.what_if.node_pools import PRICES, machines, pool, web
 
 SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict"
@@ -306,3 +306,28 @@ def test_a_removal_by_hand_names_the_host_data_that_goes_with_the_node():
     result = ask(objects, "scale-down", nodes=("n1",))
     assert result.nodes_removed == ["n1"]
     assert "Any hostPath data of these pods goes with its node: default/web-0." in result.assumptions
+
+
+# --- a plan that shrinks ----------------------------------------------------------------------------------------------
+
+
+def build_shrinking(cpu):
+    """The plan removes n1, which leaves no node for the pod of n2. Then n1 stays, because new pods of web need it."""
+    pinned, *pods = running(deployment("web", 2, "100m"), "n1", "n1")
+    pinned["spec"]["template"]["spec"]["nodeSelector"] = {HOSTNAME: "n1"}
+    return [node("n1"), node("n2", cpu="8"), pinned, *pods, *web("n2", name="api", cpu=cpu)]
+
+
+def test_a_node_is_tried_again_once_the_plan_has_shrunk():
+    assert ask(build_shrinking("2"), "scale-down").nodes_removed == ["n2"]
+
+
+def test_a_kept_node_has_the_reason_of_the_proposed_plan():
+    result = ask(build_shrinking("6"), "scale-down")
+    assert not result.nodes_removed
+    assert "cpu" in get_cause(result, "n2")
+
+
+def test_a_reason_that_is_not_checked_again_names_the_larger_plan(monkeypatch):
+    monkeypatch.setattr("scheduler.what_if.removal.scale_down.replan_drains", lambda *_: False)
+    assert get_cause(ask(build_shrinking("6"), "scale-down"), "n2").startswith("In a larger plan, Pod ")

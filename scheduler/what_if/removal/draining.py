@@ -49,10 +49,25 @@ def plan_drains(
             done, size = done + len(batch), min(size, (room - len(plan.nodes)) // 2)
         elif stuck.node == batch[0]:
             (plan.hold if stuck.is_harm else plan.keep)(stuck.node, stuck.cause)
+            if plan.nodes:
+                plan.crowded_out[stuck.node] = stuck.cause
             done, size = done + 1, size // 2
         else:
             size = batch.index(stuck.node)
     return len(names)
+
+
+def replan_drains(baseline: Baseline, rules: RemovalRules, plan: Plan) -> bool:
+    """Try the crowded-out nodes again in a plan that has shrunk. Return False if its removals cannot be repeated."""
+    packer = Packer(baseline, rules.owners, plan.cutoff)
+    if plan.list_replacements() or packer.remove(plan.nodes):
+        return False
+    names, plan.crowded_out = list(plan.crowded_out), {}
+    for name in names:
+        del plan.kept[name]
+        plan.warned.discard(name)
+    plan_drains(baseline, rules, packer, plan, [get_node(baseline.state, name) for name in names], len(names))
+    return True
 
 
 def _rank_node(state: SimulationState, node: Node) -> tuple[bool, float, str]:

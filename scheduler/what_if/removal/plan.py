@@ -43,6 +43,8 @@ class Plan:
     caveats: list[Caveat] = field(default_factory=list)
     undrainable: set[str] = field(default_factory=set)
     cutoff: int = EXPENDABLE_BELOW
+    # The kept nodes that were judged after other removals, each with its clause. They may go if those are given up.
+    crowded_out: dict[str, str] = field(default_factory=dict)
 
     def leave_unchecked(self, code: str, *parts: TextPart) -> None:
         self.caveats.append(Caveat.not_checked(code, *parts))
@@ -62,6 +64,11 @@ class Plan:
             self.warned.add(name)
         else:
             self.keep(name, harm)
+
+    def attribute_to_larger_plan(self) -> None:
+        """Say of each crowded-out node that its reason comes from the plan before it shrank."""
+        for name, clause in self.crowded_out.items():
+            (self.hold if name in self.warned else self.keep)(name, f"in a larger plan, {clause}")
 
     def list_replacements(self) -> list[Replacement]:
         """Return the replacements that are not removed again."""

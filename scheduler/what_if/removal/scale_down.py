@@ -27,7 +27,7 @@ from scheduler.what_if.pictures import mark_nodes
 from scheduler.what_if.question import Question
 from scheduler.what_if.removal.assumptions import list_rule_assumptions, list_unknown_settings
 from scheduler.what_if.removal.consolidation import Consolidation
-from scheduler.what_if.removal.draining import plan_drains
+from scheduler.what_if.removal.draining import plan_drains, replan_drains
 from scheduler.what_if.removal.harm import needs_room
 from scheduler.what_if.removal.packing import Packer
 from scheduler.what_if.removal.plan import Plan
@@ -68,12 +68,19 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> T
         Consolidation(baseline, rules, packer, plan, consolidated).run()
     drained = [nodes[name] for name in candidates - consolidated]
     tried = len(consolidated) + plan_drains(baseline, rules, packer, plan, drained, len(nodes) - lower_bound)
+    planned, has_margin = len(plan.nodes), False
     if not question.seeds and sum(len(state.cluster.pods_on(name)) for name in plan.nodes) > LARGE_PODS:
-        seeds, size = 1, len(plan.nodes)
-        margin = plan.nodes[size - int(size * MARGIN) :] if size < tried else []
+        seeds, has_margin = 1, True
+        margin = plan.nodes[planned - int(planned * MARGIN) :] if planned < tried else []
         plan.kept |= dict.fromkeys(margin, _MARGIN)
         plan.drop_kept()
     outcome = verify_plan(baseline, plan, seeds, question.group_by)
+    while len(plan.nodes) < planned and plan.crowded_out:
+        verified = len(plan.nodes)
+        if has_margin or baseline.is_large or not replan_drains(baseline, rules, plan):
+            plan.attribute_to_larger_plan()
+        if (planned := len(plan.nodes)) > verified:
+            outcome = verify_plan(baseline, plan, seeds, question.group_by)
     result, outcome.repeat = outcome.result, False
     result.nodes_removed = result.nodes_affected = plan.nodes
     result.nodes_kept = [
