@@ -486,9 +486,10 @@ def _list_unplaced(findings: Iterable[Finding]) -> Iterator[Symptom]:
 
 
 class Extent(NamedTuple):
-    """The workloads that problems leave down or degraded, the Pending pods and the unavailable nodes.
+    """The workloads that problems leave down or degraded, the Pending pods, and the nodes that have a symptom.
 
-    A bare pod counts as a pod, and not as a workload. A node counts even if it is only starting or just cordoned.
+    A bare pod counts as a pod, and not as a workload. A node counts even if it is only starting or just cordoned,
+    but not for a note, such as that it is cordoned and empty.
     """
 
     down: int

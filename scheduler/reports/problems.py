@@ -24,5 +24,5 @@ def list_counters(audit: Audit) -> list[Counter]:
     return [
         *(counter for counter in workloads if counter.number or not audit.has_uncounted),
         Counter("pending", pending, 0, f"pod{'s' * (pending != 1)} left Pending"),
-        Counter("nodes", nodes, audit.checked.get("node", 0), "nodes unavailable"),
+        Counter("nodes", nodes, audit.checked.get("node", 0), "nodes in trouble or changing"),
     ]
