@@ -35,7 +35,7 @@ def trace_omission(evidence: Evidence, pod: Pod, conflict: Conflict, failure: Re
     assert conflict.omitted is not None
     reasons = failure.list_reasons() if failure else []
     kinds = list(dict.fromkeys([conflict.omitted[0], *list_unread_kinds(evidence, reasons)]))
-    cause = trace_report(evidence, pod, failure, conflict.text, _ask_for(kinds))
+    cause = trace_report(evidence, pod, failure, conflict.text, ask_for_kinds(kinds))
     if conflict.rest and _is_reported(conflict.rest, reasons):
         cause = cause.replace_predicate(f"cannot be scheduled: {conflict.rest.summary}")
         return replace(cause, progress=Progress.STUCK)
@@ -50,7 +50,7 @@ def trace_reported_reasons(
     evidence: Evidence, pod: Pod, failure: Report, kinds: Sequence[str], omission: str = ""
 ) -> RootCause:
     """Return the cause that the scheduler reports, which the simulation cannot repeat without objects of `kinds`."""
-    cause = trace_report(evidence, pod, None, join_sentences(describe_report(failure), omission), _ask_for(kinds))
+    cause = trace_report(evidence, pod, None, join_sentences(describe_report(failure), omission), ask_for_kinds(kinds))
     predicate = "cannot be scheduled"
     if all(reason.code is not ReasonCode.OTHER for reason in failure.list_reasons()):  # else it may be of any length
         predicate += f": {failure.summarize_reasons()}"
@@ -70,7 +70,8 @@ def list_unread_kinds(evidence: Evidence, reasons: Sequence[Reason]) -> list[str
     return [kind for kind in kinds if omits_kind(evidence.state, kind)]
 
 
-def _ask_for(kinds: Sequence[str]) -> str:
+def ask_for_kinds(kinds: Sequence[str]) -> str:
+    """Return the advice to complete the input."""
     return f"Add the {join_words(kinds)} objects to the input."
 
 

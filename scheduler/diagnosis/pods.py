@@ -46,7 +46,7 @@ from scheduler.diagnosis.disruptions import trace_displacement
 from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
 from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
 from scheduler.diagnosis.objects import trace_object
-from scheduler.diagnosis.omissions import trace_omission
+from scheduler.diagnosis.omissions import ask_for_kinds, trace_omission
 from scheduler.diagnosis.pending import (
     choose_cause,
     leave_to_own_scheduler,
@@ -91,6 +91,7 @@ from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.clone_set import INSTANCE_ID
 from scheduler.engine.workloads.indexes import INDEX_LABEL
+from scheduler.fixes.omissions import has_real_cluster
 
 
 class Outcome(StrEnum):
@@ -141,7 +142,7 @@ class Diagnosis:
     `needs_preemption`: the pod fits in simulation only by preempting others. `nodes`: where it fits.
     `is_contradicted`: the scheduler's message rules out the simulated result, so no advice may rest on that.
     `awaits_gang`: too few pods of its PodGroup fit, whether this one does or not.
-    `omitted_kind`: the input lacks an object of this kind that a real pod needs, so no fix can be tried.
+    `omitted_kind`: the input lacks an object of this kind that the pod needs, so no fix can be tried.
     `lacks_fields`: the pod or a node is from `kubectl describe` text, so no fix can be tried either.
     """
 
@@ -454,10 +455,14 @@ class Diagnoser:
         return self._check_preemptions(pod, self._add_cause(pod, self._compare(pod, found, failure), failure))
 
     def _diagnose_omission(self, pod: Pod, found: Diagnosis, failure: Report | None) -> Diagnosis | None:
-        """Diagnose a real cluster's pod whose attempt fails for what the input omits. Return None for any other."""
-        if not (failure or is_from_cluster(pod)):
-            return None
+        """Diagnose a pod in a real cluster whose attempt fails for what the input omits. Return None for any other."""
         conflict = found.conflict
+        if not (failure or is_from_cluster(pod)):
+            if not (conflict and conflict.omitted and has_real_cluster(self.state, pod)):
+                return None
+            found, kind = self._add_cause(pod, found, None), conflict.omitted[0]
+            lead = found.cause and replace(found.cause, advice=ask_for_kinds([kind]), allows_search=False)
+            return replace(found, cause=lead, omitted_kind=kind)
         if not failure and omits_nodes(self.state):
             reason, cause = "Unknown: the input has no nodes", trace_untried(self.evidence, pod)
             cause = cause or trace_empty_cluster(self.evidence, pod, None)
@@ -571,18 +576,16 @@ class Diagnoser:
 
     def _diagnose_shape(self, pod: Pod, cycle: Cycle | None) -> Diagnosis:
         warnings = list(root_causes.find_idle_selectors(self.state, pod))
-        if kinds := root_causes.find_absent_kinds(self.state, pod):
-            warnings.append(
-                f"The input has no {join_words(kinds, 'or')} objects. If the cluster has any, this result may be wrong."
-            )
         if pod.node_name:
             text = f"Scheduled to `{pod.node_name}`."
+            warnings += _warn_of_absent_kinds(self.state, pod, None)
             return Diagnosis(Outcome.SCHEDULABLE, "Schedulable", text, warnings=tuple(warnings))
         try:
             found = self._simulate(pod, cycle)
         except PluginError as error:
             found = Diagnosis(Outcome.UNKNOWN, "Unknown: a plugin failed", str(error))
         causes = (*trace_claims(self.evidence, pod), *found.root_causes)
+        warnings += _warn_of_absent_kinds(self.state, pod, found.conflict)
         return replace(found, root_causes=causes, warnings=tuple(warnings))
 
     def _simulate(self, pod: Pod, cycle: Cycle | None) -> Diagnosis:
@@ -698,6 +701,15 @@ class Diagnoser:
         if may_lack_system_pods(self.evidence, reported):
             return "The input has no pods of kube-system, which take up room too."
         return "Objects changed after the report, the input lacks some pods, or the scheduler's configuration differs."
+
+
+def _warn_of_absent_kinds(state: Simulation, pod: Pod, conflict: Conflict | None) -> list[str]:
+    """Return the warning that the result depends on kinds which the input omits, if it does."""
+    kinds = root_causes.find_absent_kinds(state, pod)
+    if conflict and conflict.omitted and kinds == [conflict.omitted[0]]:  # its text says that the input lacks it
+        return [f"If the cluster has that {kinds[0]}, this result may be wrong."]
+    text = f"The input has no {join_words(kinds, 'or')} objects. If the cluster has any, this result may be wrong."
+    return [text] if kinds else []
 
 
 def _summarize_report(failure: Report) -> str:

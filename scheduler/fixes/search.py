@@ -49,6 +49,7 @@ from scheduler.fixes.fewer_replicas import suggest_fewer_replicas
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.fixes.new_nodes import suggest_growing_nodes
+from scheduler.fixes.omissions import needs_omitted_object
 from scheduler.fixes.ordinals import suggest_reserved_ordinal
 from scheduler.fixes.other_pods import repeat_for_others
 from scheduler.fixes.partners import suggest_more_partners
@@ -129,11 +130,11 @@ class Search:
 
     @cached_property
     def candidates(self) -> list[Candidate]:
-        """The candidate fixes, or [] if the pod already fits or is left to the user's own scheduler.
+        """The candidate fixes, or [] if the pod fits, needs what the input omits, or is left to its own scheduler.
 
         Raises `PluginError` if a plugin fails.
         """
-        if is_own_pod(self.simulation, self.pod):
+        if is_own_pod(self.simulation, self.pod) or needs_omitted_object(self.simulation, self.cycle):
             return []
         found = _candidates(self.simulation, self.pod, self.cycle, self._fits)
         if get_daemon_node(self.pod):
@@ -409,7 +410,7 @@ def _candidates(
         return _with_more(simulation, pod, join_parts(entry), fits, depth)
     if cycle.error:
         raise PluginError(cycle.error)
-    if len(cycle.feasible):
+    if len(cycle.feasible) or needs_omitted_object(simulation, cycle):
         return []
     near = NearMisses.of(cycle)
     found = candidates(near)

@@ -8,8 +8,9 @@ import pytest
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.diagnosis.pods import Diagnoser
 from scheduler.engine.commands import DeleteObject
-from scheduler.engine.objects import decode
+from scheduler.engine.objects import decode, merge_patch
 from scheduler.engine.state.listing import omits_nodes
+from scheduler.fixes.search import Search
 from scheduler.management.offline import read
 from scheduler.management.simulating import prepare
 from scheduler.selectors.fullness import describe_fullness
@@ -82,6 +83,32 @@ def test_a_reported_cause_is_explained_without_the_omitted_claim(answer, command
     assert not re.search("does not exist|emptyDir|--config", text)
 
 
+EXPORTED = {"uid": "6139ef22-f492-47c2-aa92-6340356df789", "creationTimestamp": "2026-01-01T00:00:00Z"}
+
+
+@pytest.mark.parametrize("is_exported", [True, False])
+@pytest.mark.parametrize(
+    ("kind", "claim"),
+    [
+        ("PersistentVolumeClaim", None),
+        ("PersistentVolume", {"spec": {"volumeName": "disk"}, "status": {"phase": "Bound"}}),
+        ("StorageClass", {"spec": {"storageClassName": "fast"}}),
+    ],
+)
+def test_no_fix_replaces_what_only_the_input_lacks(tmp_path, answer, kind, claim, is_exported):
+    objects = [
+        {"apiVersion": "v1", **a_pod(volumes=using("data"))},
+        merge_patch(NODE, {"metadata": EXPORTED if is_exported else {}}),
+        *([merge_patch({"apiVersion": "v1", **a_claim("data")}, claim)] if claim else []),
+    ]
+    state = read(written(tmp_path, objects)[1:], None).load_simulation()
+    assert bool(Search(state, next(iter(state.pods))).candidates) != is_exported
+    if is_exported:
+        text = " ".join(answer(objects).split())
+        assert f"Add the {kind} objects to the input." in text
+        assert f"The input has no {kind} objects" not in text  # the cause says so already
+
+
 def test_an_unready_pod_is_not_blamed_on_omitted_nodes(answer):
     pod = {"apiVersion": "v1", **a_pod(nodeName="n")}
     pod["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
@@ -102,6 +129,11 @@ def test_a_surge_pod_that_is_not_ready_is_explained(answer):
     rolling["status"] |= {"replicas": 3, "updatedReplicas": 1}
     assert "It needs 900 cpu" in answer([rolling, NODE], "diagnose")
     assert "reports 2 of 3 replicas ready" in answer([rolling], "diagnose")
+
+
+def test_the_counter_of_nodes_does_not_call_a_cordoned_one_available(answer):
+    page = answer([merge_patch(NODE, {"spec": {"unschedulable": True}})], "diagnose -o html")
+    assert "nodes in trouble or changing" in page
 
 
 def test_the_board_names_the_omitted_kinds(tmp_path):
