@@ -703,7 +703,7 @@ class Diagnoser:
         return "Objects changed after the report, the input lacks some pods, or the scheduler's configuration differs."
 
 
-def _warn_of_absent_kinds(state: Simulation, pod: Pod, conflict: Conflict | None) -> list[str]:
+def _warn_of_absent_kinds(state: SimulationState, pod: Pod, conflict: Conflict | None) -> list[str]:
     """Return the warning that the result depends on kinds which the input omits, if it does."""
     kinds = root_causes.find_absent_kinds(state, pod)
     if conflict and conflict.omitted and kinds == [conflict.omitted[0]]:  # its text says that the input lacks it
