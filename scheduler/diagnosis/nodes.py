@@ -40,6 +40,7 @@ from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.listing import omits_nodes
 from scheduler.engine.state.node_conditions import OUT_OF_SERVICE
 from scheduler.engine.state.policies import explain_staying
+from scheduler.engine.state.stopping import is_orphaned
 from scheduler.engine.values.requests import node_allocatable
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, is_tolerated
 from scheduler.fixes.budgets import trace_eviction
@@ -340,7 +341,7 @@ def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
         advice = "Add the nodes to the input, to see whether it exists and is healthy."
     elif evidence.find_pinning_owner(pod):
         advice = "Correct or remove nodeName in the pod template."
-    elif pod.status is None:
+    elif pod.status is None and not is_orphaned(evidence.state, pod):
         advice = "Add that node, or create the pod without nodeName."
     else:
         advice = "kube-controller-manager deletes such a pod within a minute. If it does not, read its log."

@@ -307,6 +307,7 @@ def test_a_scenario_leaves_the_pods_of_a_deleted_node_to_the_garbage_collector(a
     services.scenario_load(cluster.pk, read_scenario("loss.json", json.dumps([step])))
     services.take_step(cluster.pk)
     assert "in 50s: The garbage collector deletes 2 pods of a deleted node" in fetch_status_text(admin_client, "demo")
+    assert "deletes such a pod within a minute" in admin_client.get("/c/demo/problems/").text
     settle(cluster)
     assert read_entries(admin_client)[-2:] == ["node-0 deleted", "2 pods deleted from node-0"]
 
