@@ -184,8 +184,8 @@ class Reader:
         if self.entries:  # otherwise there is nothing to mistake for the whole input
             for place in self.report.stopped_at:
                 self.warnings.add(_STOPPED, place, "unread-text")
-        if bundles.find_trimmed_dumps(self._read_files):
-            self.warnings.add(bundles.CLUSTER_INFO, "", "partial-dump", is_omission=True)
+        for folder in bundles.find_trimmed_dumps(self._read_files):
+            self.warnings.add(bundles.CLUSTER_INFO, folder, "partial-dump", is_omission=True)
         namespaces = (name for kind, _, name in self.entries if kind == "Namespace")
         self.coverage = self.coverage.add_notices(bundles.find_missing_namespaces(self._read_files, namespaces))
 
@@ -402,7 +402,7 @@ class Reader:
     def _read_text(self, name: str, data: Data) -> Iterator[Item]:
         pasted = None
         if bundles.is_cluster_info(name, data):
-            self.warnings.add(bundles.CLUSTER_INFO, "", "partial-dump", is_omission=True)
+            self.warnings.add(bundles.CLUSTER_INFO, name, "partial-dump", is_omission=True)
         if len(data) <= self.limits.yaml_bytes:
             data = normalize_text(data[:])
             if CONFIGURATION_MESSAGE.encode() in data and (

@@ -30,9 +30,8 @@ class InputWarnings:
     def add(self, message: str, example: str, code: str = "", *, is_omission: bool = False) -> None:
         notice = Notice(message, code=code, is_omission=is_omission)
         self._counts[notice] += 1
-        examples = self._examples.setdefault(notice, [])
-        if example and len(examples) < self.EXAMPLES:
-            examples.append(example[:300])
+        if self._counts[notice] <= self.EXAMPLES:
+            self._examples.setdefault(notice, []).append(example[:300])
 
     def notices(self, examples: bool = True) -> list[Notice]:
         return [

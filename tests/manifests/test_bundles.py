@@ -74,7 +74,6 @@ def test_only_a_complete_dump_gives_ok_or_an_all_clear(capsys, tmp_path, files, 
     write_files(tmp_path, files)
     answer = json.loads(run(capsys, "what_if", "drain", "--node", "n2", "-f", tmp_path, "-o", "json").out)
     assert answer["verdict"] == ("ok" if is_complete else "unknown")
-    assert "Use podium dump. (" not in str(answer)  # the warning is about the whole dump, and no file of it
     assert run(capsys, "diagnose", "-f", tmp_path, "--fail-on", "problems").status == (0 if is_complete else 3)
 
 
