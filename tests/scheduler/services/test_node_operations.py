@@ -27,7 +27,9 @@ def an_owned_pod(name, kind="ReplicaSet"):
 
 def play(cluster_id, *steps):
     services.scenario_load(cluster_id, read_scenario("s.json", json.dumps([{"at": "1ms", **step} for step in steps])))
-    services.clock_advance(cluster_id, Cluster.objects.get(pk=cluster_id).now_us + 10_000)
+    services.clock_advance(
+        cluster_id, Cluster.objects.get(pk=cluster_id).now_us + 51_000_000
+    )  # pods outlast their node
 
 
 @pytest.mark.sweep
