@@ -217,7 +217,8 @@ def test_of_two_users_one_is_refused_and_keeps_the_other_edit_on_the_next_try(cl
 def test_a_process_killed_during_an_edit_in_the_past_loses_nothing(cluster):
     head, old_run = services.nodes_cordon(cluster.pk, ["node-1"]).last_seq, read_run(cluster)
     status = run_python(
-        "from scheduler.services import node_delete, reruns\n"
+        "from scheduler.services import node_delete\n"
+        "from scheduler.services.edits import reruns\n"
         "reruns._mark_rerun = lambda *_: os.kill(os.getpid(), signal.SIGKILL)\n"
         f"reruns.edit_at({cluster.pk}, {cluster.seq}, {head}, lambda: node_delete({cluster.pk}, 'node-0'))\n"
     )
