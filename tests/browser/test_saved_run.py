@@ -90,6 +90,10 @@ def test_the_file_shows_what_the_dashboard_shows(visit, open_file, name, path, b
         with saved.expect_event("load"):
             saved.get_by_role("link", name="Queue", exact=True).click()
     pages = [rest(saved), served]
+    # The file's header is taller, and the table folds by the room that is left.
+    file_top, server_top = (page.locator("status-line").bounding_box()["y"] for page in pages)
+    size = served.viewport_size
+    served.set_viewport_size({**size, "height": size["height"] - round(file_top - server_top)})
     for page in pages if by_phase else ():
         page.get_by_role("switch", name="By phase").first.check()
         page.locator("#page").focus()
