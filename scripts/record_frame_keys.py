@@ -10,6 +10,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import ExitStack
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -40,7 +41,6 @@ def _play_scenes() -> Iterator[str]:
     """Yield a cluster's name at each moment that is to be read. This uses only what every release with frames has."""
     from scheduler import services
     from scheduler.models import Cluster
-    from scheduler.services.loading.imports import DEMOS
 
     def play(cluster: Cluster, steps: int) -> Iterator[str]:
         for number in range(_MAX_STEPS):
@@ -50,7 +50,7 @@ def _play_scenes() -> Iterator[str]:
                 break
         yield cluster.name
 
-    yield from play(DEMOS["rollout"]("rollout"), 3)
+    yield from play(import_module("scheduler.services.imports").DEMOS["rollout"]("rollout"), 3)
     for name, nodes in (("small", 3), ("large", 30)):
         cluster = Cluster.objects.create(name=name)
         services.objects_apply(cluster.pk, [*map(_make_node, range(nodes)), _make_deployment(nodes)])

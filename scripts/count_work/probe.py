@@ -9,7 +9,9 @@ import os
 import sys
 from collections import deque
 from collections.abc import Callable
+from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 import django
 from django.core.management import call_command
@@ -17,6 +19,11 @@ from django.db import transaction
 
 _Action = Callable[[], object]
 _FRAMES = 24  # enough for each kind of step to count alike, wherever they begin
+
+
+def _create_demo(demo: str, name: str) -> Any:
+    """Create a cluster from a demo, through the module name that older checkouts have too."""
+    return import_module("scheduler.services.imports").DEMOS[demo](name)
 
 
 def _prepare_import(nodes: int) -> _Action:
@@ -28,9 +35,8 @@ def _prepare_save(steps: int) -> _Action:
     from dashboard.saved_runs.document import FileOptions, write_pieces
     from dashboard.saved_runs.extent import choose_extent
     from scheduler import services
-    from scheduler.services.loading.imports import DEMOS
 
-    tour = DEMOS["tour"](f"save-{steps}")
+    tour = _create_demo("tour", f"save-{steps}")
     for _ in range(steps):
         services.take_step(tour.pk)
     tour.refresh_from_db()
@@ -59,12 +65,11 @@ def _prepare_frames(steps: int) -> _Action:
     from dashboard.board.frames.schemas import Rights, View
     from scheduler import services
     from scheduler.models import Cluster
-    from scheduler.services.loading.imports import DEMOS
 
     pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "example.org/main:1"}]}
     template = {"metadata": {"annotations": {"podium.dev/duration": "5s"}}, "spec": pod}
     job = {"completions": 100_000, "parallelism": 3, "template": template}
-    cluster = DEMOS["lab"](f"frames-{steps}-{os.getpid()}")
+    cluster = _create_demo("lab", f"frames-{steps}-{os.getpid()}")
     services.objects_apply(
         cluster.pk, [{"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "churn"}, "spec": job}]
     )
@@ -85,9 +90,8 @@ def _prepare_frames(steps: int) -> _Action:
 
 def _prepare_writes(count: int) -> _Action:
     from scheduler.models import Node
-    from scheduler.services.loading.imports import DEMOS
 
-    cluster = DEMOS["lab"](f"writes-{count}")
+    cluster = _create_demo("lab", f"writes-{count}")
 
     @transaction.atomic
     def create_nodes() -> None:
@@ -98,9 +102,7 @@ def _prepare_writes(count: int) -> _Action:
 
 
 def _prepare_diagnosis(number: int) -> _Action:
-    from scheduler.services.loading.imports import DEMOS
-
-    names, output = [DEMOS[demo](f"fixes-{demo}-{number}").name for demo in ("tour", "demo")], io.StringIO()
+    names, output = [_create_demo(demo, f"fixes-{demo}-{number}").name for demo in ("tour", "demo")], io.StringIO()
 
     def diagnose() -> None:
         for name in names:

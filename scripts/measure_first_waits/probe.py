@@ -43,8 +43,8 @@ def _serve_cluster(name: str) -> None:
 
     from scheduler import services
     from scheduler.models import Cluster
-    from scheduler.services.accounts.tokens import create_api_token
 
+    create_api_token = import_module("scheduler.services.tokens").create_api_token
     browser, user, cluster = Client(SERVER_NAME="localhost"), User.objects.get(), Cluster.objects.get(name=name)
     browser.force_login(user)
     with _measure("First board"):

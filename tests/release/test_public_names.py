@@ -3,6 +3,7 @@
 import gzip
 import inspect
 import json
+import re
 from dataclasses import is_dataclass, make_dataclass
 from importlib import import_module
 from pathlib import Path
@@ -121,3 +122,14 @@ def test_a_new_name_is_public_only_if_something_else_needs_it(tmp_path):
         (tmp_path / name).write_text(text)
     (tmp_path / "tests/release/names-1.json.gz").write_bytes(gzip.compress(b'{"scheduler.new": {"released": null}}'))
     assert list(find_needless_names(tmp_path)) == ["scheduler/new.py: namesake", "scheduler/new.py: tested"]
+
+
+@pytest.mark.parametrize(
+    "script", ["count_work/probe.py", "measure_first_waits/probe.py", "record_frame_keys.py", "measure_files.py"]
+)
+def test_a_script_that_runs_in_older_checkouts_names_their_services(script):
+    released = json.loads(gzip.decompress(Path(__file__).with_name("names-807d7f57.json.gz").read_bytes()))
+    source = (Path(__file__).parents[2] / "scripts" / script).read_text()
+    named = set(re.findall(r"scheduler\.services\.[\w.]+", source))
+    assert named
+    assert named <= released.keys()
