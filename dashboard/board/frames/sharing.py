@@ -1,7 +1,8 @@
 """Builds each pushed frame once for all the WebSockets of a process that may see the same."""
 
 import asyncio
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from copy import copy
 from time import monotonic
 from typing import NamedTuple
@@ -32,6 +33,7 @@ class _SharedFrames:
     def __init__(self, cluster_id: int) -> None:
         self._cluster_id = cluster_id
         self._shown_seq = 0  # the last event of the latest write that has had a frame
+        self._delays: dict[ExitStack, int] = {}  # the open delays of new writes, each with its `written_seq`
         self._revision = ""
         self._frames: dict[tuple[View, Rights, Occasion, bool], asyncio.Task[_Built]] = {}
         self._turn = asyncio.Lock()
@@ -43,12 +45,25 @@ class _SharedFrames:
         """
         self._shown_seq = self._shown_seq or seq
 
-    def delay_writes(self, written_seq: int) -> AbstractContextManager[None]:
-        """Return a context in which new writes wait, unless a frame has shown the write that ends at `written_seq`.
+    @contextmanager
+    def delay_writes(self, written_seq: int) -> Iterator[None]:
+        """Make new writes wait until the context ends, or a frame has shown the write that ends at `written_seq`.
 
         So a write counts once, however many views its readers ask for.
         """
-        return count_frame_of_write(self._cluster_id) if written_seq > self._shown_seq else nullcontext()
+        with ExitStack() as delay:
+            if written_seq > self._shown_seq:
+                delay.enter_context(count_frame_of_write(self._cluster_id))
+                self._delays[delay] = written_seq
+                delay.callback(self._delays.pop, delay)
+            yield
+
+    def _mark_shown(self, written_seq: int) -> None:
+        """Record that the writes up to `written_seq` have had a frame, and end every delay for them."""
+        self._shown_seq = max(self._shown_seq, written_seq)
+        for delay, seq in list(self._delays.items()):
+            if seq <= self._shown_seq:
+                delay.close()
 
     async def build(
         self,
@@ -85,7 +100,7 @@ class _SharedFrames:
                 try:
                     return _Built(await read_on_thread(_present, presenter, stamp), monotonic() - began)
                 finally:
-                    self._shown_seq = max(self._shown_seq, written_seq)
+                    self._mark_shown(written_seq)
 
 
 _by_cluster: WeakValueDictionary[tuple[object, int], _SharedFrames] = WeakValueDictionary()

@@ -328,6 +328,14 @@ async def test_writes_wait_for_one_frame_of_the_present_after_a_write(cluster, d
     assert (len(delaying), sum(delaying), load._clusters_behind) == (6, count, {})
 
 
+async def test_a_slow_read_delays_writes_only_until_its_write_has_had_a_frame(cluster, delaying):
+    cluster, shared = await Cluster.objects.select_related("mirror").aget(), get_shared_frames(cluster.pk)
+    with shared.delay_writes(cluster.seq), shared.delay_writes(cluster.seq + 1):
+        await shared.build(cluster, "", View("board"), Rights(), Occasion.USUAL, cluster.seq)
+        assert load._clusters_behind == {cluster.pk: 1}, "the read for the later write"
+    assert not load._clusters_behind
+
+
 async def test_in_a_run_writes_wait_only_for_the_frame_of_an_edit(cluster, delaying, monkeypatch, settings):
     settings.CHANNEL_LAYERS = {"default": {"BACKEND": "channels.layers.InMemoryChannelLayer"}}
     monkeypatch.setattr(consumers, "POLL_SECONDS", 60)
