@@ -206,6 +206,7 @@ def create_pair_of_nodes(nodes, *more):
     return cluster
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("nodes", [2, NODES["cards"]])
 @pytest.mark.parametrize(("replicas", "arrivals"), [(4, [4]), (5, [1, 4])])
 def test_a_changed_node_shows_the_pods_that_would_also_arrive_without_the_edit(admin_client, nodes, replicas, arrivals):

@@ -248,6 +248,7 @@ def limit(surge, unavailable):
     return {"strategy": {"rollingUpdate": {"maxSurge": surge, "maxUnavailable": unavailable}}}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kind", "replicas", "spec", "told"),
     [

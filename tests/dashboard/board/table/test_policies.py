@@ -60,6 +60,7 @@ def roll(**settings):
     return {"type": "RollingUpdate", "rollingUpdate": settings}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kind", "strategy", "rule"),
     [

@@ -54,6 +54,7 @@ def test_what_would_have_happened_anyway_is_not_the_edits_result(admin_client):
     assert read_status(result) == ("Added tiny.", "")
 
 
+@pytest.mark.sweep
 @LAYOUTS
 @pytest.mark.parametrize("version", ["1.34", "1.16"])
 def test_two_waiting_workloads_each_have_their_own_cause(admin_client, spare, version):
