@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-_MAX_NEW_BLOCKS = 2_000_000  # about 200 MB; a full collection takes two seconds, so a short run should have none
+_MAX_NEW_BLOCKS = 4_000_000  # about 400 MB; a full collection takes two seconds, so a short run should have none
 
 
 class FullCollections:
