@@ -71,7 +71,6 @@ types: $(VENV)/.dev
 
 imports: $(VENV)/.dev
 	$(BIN)/lint-imports
-	$(BIN)/python -m scripts.check_public_names
 
 fmt: $(VENV)/.dev ## format the code
 	$(BIN)/ruff format .

@@ -42,9 +42,6 @@ class ShortForbiddenErrors(logging.Filter):
         return True
 
 
-ShortRefusals = ShortForbiddenErrors  # the released name; this module loads before scheduler.aliases
-
-
 class ShortDatabaseErrors(logging.Filter):
     """Log an unavailable, overloaded or full database in one line instead of a traceback for every attempt."""
 

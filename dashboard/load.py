@@ -30,34 +30,26 @@ from scheduler.engine.values.integers import parse_whole_number
 
 EXPENSIVE_ROUTES = frozenset(
     {
-        "pod-fixes", "pod-answers", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
-        "problem-fix", "problems-report", "workload-eviction", "workload-placement", "explain-pod", "step",
-        "list-cycle-nodes", "scheduler_node_delete", "pod-json", "pod-issue", "pods-csv", "pods-json", "fix-result",
-        "edit-compare", "status",
+        "pod-fixes", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
+        "problem-fix", "problems-report", "workload-eviction", "workload-placement", "explain-pod",
+        "list-cycle-nodes", "scheduler_node_delete", "pod-issue", "pods-csv", "pods-json", "fix-result",
+        "edit-compare",
     }
 )  # fmt: skip
-SETTLE = "settle"
-"""The query parameter that makes an edit run to its result. On a page that only reads, it is an old name of `_WAIT`."""
 _WAIT = "wait"
 """The query parameter that makes a request wait its turn, and a page wait for the dry run of a long queue."""
 EXPENSIVE_POST_ROUTES = frozenset(
     {
         "scheduler_node_changelist",
         "scheduler_node_delete",
-        "what-if-branch",
-        "what-if-job-replay",
         "what-if-try",
         "fix-try",
-        "fix-replay",
-        "pod-fix",
-        "problem-result",
         "replace-instance-types",
     }
 )
 """The admin's node actions, the results of branches, and changes to instance types: slow POST requests."""
 _UPLOAD_ROUTES = ("time", "profiles", "scenario", "branch")  # they parse uploaded instance types and scenarios
-_FORECAST_PARTS = ("wait/", "rows.json", "lanes.json", "picture.json", "bricks.json", "message/")
-_FORECAST_PATHS = ("/late-frame.json", "/status/wait/", *(f"/edits/forecast/{part}" for part in _FORECAST_PARTS))
+_FORECAST_PATHS = ("/late-frame.json", "/edits/forecast/message/")
 SHOWN = "shown"
 """The query parameter with the event of the frame that a detail belongs to."""
 _DETAIL_PATHS = ("dock/", "node-rows.json", "moves.json", "queue/counts/", "uniteddeployments/")
@@ -91,7 +83,7 @@ def _is_frame(scope: Message) -> bool:
     if not scope["path"].startswith("/c/"):
         return False
     path = scope["path"].removeprefix("/c/").partition("/")[2]
-    if path in ("frame.json", "status/"):
+    if path == "frame.json":
         return True
     if not path.startswith(_DETAIL_PATHS):
         return False
@@ -143,7 +135,7 @@ async def _peek_command(receive: Receive) -> tuple[str, Receive]:
 def is_expensive(scope: Message) -> bool:
     is_read = scope["method"] in ("GET", "HEAD")
     query = parse_qs(scope["query_string"].decode("latin-1"))
-    if SETTLE in query or _WAIT in query or (is_read and "at" in query):
+    if _WAIT in query or (is_read and "at" in query):
         return True
     try:
         route = resolve(scope["path"]).url_name
@@ -158,7 +150,7 @@ def is_expensive(scope: Message) -> bool:
 def take_wait(request: HttpRequest) -> bool:
     """Return whether the request has `?wait=`, and remove that, so that the page's links do not inherit it."""
     query = request.GET.copy()
-    is_asked = any([*query.pop(_WAIT, ()), *query.pop(SETTLE, ())])
+    is_asked = any(query.pop(_WAIT, ()))
     request.GET = query  # type: ignore[assignment]
     return is_asked
 

@@ -8,7 +8,6 @@ from dashboard.board.dock import urls as dock
 from dashboard.board.edits import urls as edits
 from dashboard.board.frames import urls as frames
 from dashboard.clusters import urls as clusters
-from dashboard.compat import urls as compat
 from dashboard.cycles import urls as cycles
 from dashboard.imports import urls as imports
 from dashboard.kube import urls as kube
@@ -30,7 +29,6 @@ from dashboard.workloads import urls as workloads
 cluster_patterns = [
     *board.cluster_patterns,
     *clusters.cluster_patterns,
-    *compat.cluster_patterns,
     *cycles.cluster_patterns,
     *dock.cluster_patterns,
     *edits.cluster_patterns,
@@ -54,7 +52,6 @@ urlpatterns = [
     path("c/<slug:cluster>/", include(cluster_patterns)),
     *accounts.urlpatterns,
     *clusters.urlpatterns,
-    *compat.urlpatterns,
     *imports.urlpatterns,
     *learn.urlpatterns,
     *metrics.urlpatterns,

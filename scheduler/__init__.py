@@ -1,3 +1,1 @@
-from scheduler.aliases import install_aliases
-
-install_aliases()
+"""The simulator: its engine, its stored clusters and its commands."""

@@ -71,7 +71,8 @@ def main() -> None:
 
         from config.installation import build_command
         from scheduler.execution.presence import alive
-        from scheduler.management.embedded import embedded_socket, server_command, wait_for_redis
+        from scheduler.management.embedded import embedded_socket, server_command
+        from scripts.support.redis_server import wait_for_redis
 
         with subprocess.Popen(server_command(embedded_socket())) as redis:
             try:

@@ -44,7 +44,8 @@ class Setup:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
 
     def start(self, role: str) -> None:
-        from scheduler.management.embedded import embedded_socket, server_command, wait_for_redis
+        from scheduler.management.embedded import embedded_socket, server_command
+        from scripts.support.redis_server import wait_for_redis
 
         if role == "redis":
             embedded_socket().unlink(missing_ok=True)
@@ -106,11 +107,11 @@ class Person:
 
     def create(self, cluster_id: int) -> None:
         from scheduler.engine.errors import Refused
-        from scheduler.services import object_create
+        from scheduler.services import objects_apply
 
         name = f"ack-{len(self.created)}"
         with contextlib.suppress(Refused):
-            committed = object_create(cluster_id, pod(name), actor="kill-test")
+            committed = objects_apply(cluster_id, [pod(name)], actor="kill-test")
             self.created.append(name)
             self.acknowledged.append((committed.last_seq, None))
 

@@ -63,6 +63,7 @@ def united() -> dict[str, Any]:
 def sample() -> dict[str, Any]:
     """Step a small cluster, and return the sample payloads of its board, queue, cycles and score details."""
     from dashboard.compat.board_state import board_state
+
     from scheduler import services
     from scheduler.engine.settings import Settings
     from scheduler.models import Cluster
@@ -89,6 +90,7 @@ def _record_table(cluster: Any) -> Any:
 
 def _record_classic() -> Any:
     from dashboard.compat.board_state import board_state
+
     from scheduler import services
     from scheduler.services.loading.imports import DEMOS
 

@@ -1,8 +1,11 @@
 """Karpenter's objects, instance types and cluster-autoscaler's status, as users supply them."""
 
 import json
+from collections.abc import Iterable
 
 from scheduler.engine.objects import merge_patch
+from scheduler.manifests.instance_types.files import TypeFiles, receive_type_input
+from scheduler.manifests.sources import Source
 from tests.what_if.manifests import node
 
 ZONE, TYPE, POOL = "topology.kubernetes.io/zone", "node.kubernetes.io/instance-type", "karpenter.sh/nodepool"
@@ -95,3 +98,9 @@ BROKEN_POOLS = {
     },
 }
 """NodePools that the API server refuses, by the path of the error."""
+
+
+def read_type_input(text: str = "", uploads: Iterable[Source] = ()) -> TypeFiles | None:
+    """Read the text and the files of a request, or return None if it has neither. Raises `Invalid`."""
+    files = receive_type_input(text, uploads)
+    return files and files.read()

@@ -17,7 +17,8 @@ from config.celery import app
 from config.env import broker_url
 from scheduler.execution import exchange, redis
 from scheduler.execution.presence import alive
-from scheduler.management.embedded import server_command, wait_for_redis
+from scheduler.management.embedded import server_command
+from scripts.support.redis_server import wait_for_redis
 
 ROOT = Path(__file__).parents[1]
 PATIENCE_SECONDS = 30

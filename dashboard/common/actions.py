@@ -12,7 +12,6 @@ from django.views.decorators.http import require_http_methods
 
 from dashboard.common.edits import render_undo_button
 from dashboard.common.views import PageNotFound, View, cluster_or_404, describe_last_seen
-from dashboard.compat.settling import asks_to_settle, settle_and_redirect
 from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Node
@@ -100,16 +99,7 @@ def apply_and_redirect(
     except (Invalid, Refused) as error:
         messages.error(request, str(error))
         return redirect(otherwise or address)
-    return finish_change(request, cluster, committed, said, address)
-
-
-def finish_change(
-    request: HttpRequest, cluster: Cluster, committed: services.Committed, text: str, address: str
-) -> HttpResponseBase:
-    """Announce a change and redirect to `address`. With `?settle=1`, run the cluster and show the result instead."""
-    if committed.events and asks_to_settle(request):
-        return settle_and_redirect(request, cluster, committed.last_seq, address)
-    announce_change(request, text, committed, cluster)
+    announce_change(request, said, committed, cluster)
     return redirect(address)
 
 

@@ -77,11 +77,6 @@ class FindingView:
         return bool(self.next_step) and any(fix.is_workaround for fix in self.remedies[:1])
 
     @property
-    def unfolded_remedies(self) -> int:
-        """How many remedies lead: the best, and a second if it is of another kind and may help."""
-        return 1 + any(remedy.works is not False and not remedy.is_extra for remedy in self.remedies[1:2])
-
-    @property
     def has_no_fix(self) -> bool:
         is_searched = not self.is_deferred and (self.finding.may_find_fixes or bool(self.remedies))
         return is_searched and all(remedy.works is False for remedy in self.remedies)
@@ -134,10 +129,6 @@ class FindingView:
     @property
     def more_affected(self) -> int:
         return len(self.finding.symptoms[LISTED_WORKLOADS:])
-
-    @property
-    def pod_dots(self) -> range:
-        return range(min(sum(symptom.affected for symptom in self.finding.symptoms), MAX_DOTS))
 
     @property
     def replica_dots(self) -> list[bool]:

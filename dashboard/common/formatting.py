@@ -12,7 +12,6 @@ __all__ = [
     "common_prefix_length",
     "count",
     "format_clock",
-    "format_cores",
     "format_percent",
     "format_timestamp",
     "join_words",
@@ -23,15 +22,6 @@ __all__ = [
 SECOND_US = 1_000_000
 
 WALL_CLOCK_US = 10**15  # the year 2001
-
-
-def format_cores(milli: int) -> str:
-    """Format millicores, rounding down to whole cores from ten cores up: `27`, `≈27`, `6200m`, `4`.
-
-    Only for `largest_free` in the board's JSON; pages use `format_resource`.
-    """
-    cores, rest = divmod(milli, 1000)
-    return f"{'≈' if rest else ''}{cores:,}" if cores >= 10 else quantity("cpu", milli)
 
 
 def format_percent(part: float, whole: float) -> str:

@@ -57,7 +57,7 @@ class SavedFrames:
 
 class _SavedFramePresenter(FramePresenter):
     def __init__(self, extent: Extent, view: View, history: History, parts: _EventParts, *, has_cluster: bool) -> None:
-        super().__init__(extent.cluster, view, Rights(), is_lean=True)
+        super().__init__(extent.cluster, view, Rights())
         self._first_seq, self._history, self._parts = extent.first_seq, history, parts
         self.log = parts.log
         self.context = {"is_saved_run": True, "has_cluster": has_cluster}

@@ -5,7 +5,6 @@ from typing import Any
 
 import msgspec
 
-from dashboard.board.changing import find_changing_nodes
 from dashboard.board.run_list.presenters import present_run_list
 from dashboard.lanes.presenters.picture import load_effects, present_lanes
 from dashboard.saved_runs.extent import Extent
@@ -55,9 +54,6 @@ class SavedLanes:
     def find_last_change(self, seq: int) -> int:
         """Return the last event up to `seq` that changed a node or its pods."""
         return self._whole.facts.last_change.get(seq)
-
-    def find_changing_nodes(self, seq: int) -> object:
-        return {"workload": find_changing_nodes(self._whole.lives, seq)}
 
     def _extend(self, run_list: RunList, seq: int) -> None:
         ranges = store.clip_ranges(self._run.cut_at(seq).ranges, run_list.lives.seq)

@@ -6,12 +6,11 @@ from django import template
 from django.utils.html import format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
-from dashboard.compat.import_errors import marked
+from dashboard.imports.old_errors import split_at_message_key
 from scheduler.manifests.excerpts import split_at_key
 from scheduler.manifests.locate import steps
 
 register = template.Library()
-register.filter(marked)  # for users' templates
 _FIELDS = ("excerpt", "message", "path")
 
 
@@ -29,7 +28,7 @@ def highlight(fault: Any) -> tuple[str, str, str]:
     )
     line = fields["excerpt"][-1][1]
     if "path" not in fields:  # an earlier release stored it
-        return marked(line, fields["message"])
+        return split_at_message_key(line, fields["message"])
     return split_at_key(line, next(reversed(steps(fields["path"])), ""))
 
 

@@ -160,12 +160,6 @@ def seconds(microseconds: int) -> str:
 
 
 @register.filter
-def short_resource(name: str) -> str:
-    """Return a resource name without its domain prefix: `gpu` for `nvidia.com/gpu`."""
-    return name.rpartition("/")[2]
-
-
-@register.filter
 def as_percent(share: float, whole: int = 100) -> str:
     """Format a fraction from 0 to 1 as a percentage, such as `42.5%`. `whole` is the percentage that 1 maps to."""
     return f"{whole * share:.1f}%"

@@ -13,10 +13,8 @@ from dashboard.board.frames.embedding import present_first_frame
 from dashboard.board.frames.schemas import Frame, View
 from dashboard.board.status.admin_line import present_admin_moment
 from dashboard.templatetags.podium import ticked
-from scheduler.compat.stored_results import omit_repeating
 
 register = template.Library()
-register.filter(omit_repeating)  # for users' templates
 _CLAUSE = re.compile(r"(?:[:;]? )?(?:`[^`]*`|(?![:;] |(?<=\.) ).)+")
 _NUMBER_OR_MARKUP = re.compile(r"<(code|a)\b.*?</\1>|<[^>]*>|&#?\w+;|(?P<number>[+−×]?\d[\w.,]*\w|[+−×]?\d)")
 

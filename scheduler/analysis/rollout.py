@@ -8,7 +8,6 @@ from typing import Any
 from scheduler.analysis.autoscaling.review import Launch, list_launches
 from scheduler.analysis.dry_run import DryRun, SettlingRun
 from scheduler.analysis.health import Health
-from scheduler.analysis.settling import ROLLOUT_US
 from scheduler.analysis.workload_changes import list_unplaced
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.cluster.node_info import NodeInfo
@@ -18,7 +17,6 @@ from scheduler.engine.errors import PodiumError
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.uniteddeployment import REVISION_LABEL
-from scheduler.engine.simulation.driver import Budget
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
@@ -26,7 +24,6 @@ from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
 from scheduler.engine.workloads.in_place import was_updated_in_place
 
 _MAX_STEPS = 1_500
-BUDGET = Budget(steps=_MAX_STEPS, virtual_us=ROLLOUT_US)
 
 
 @dataclass(frozen=True)

@@ -6,28 +6,17 @@ from collections.abc import Callable
 
 import msgspec
 
-from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework.profile import Profile
-from scheduler.engine.objects import Pod, decode
+from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.plugins.dynamic_resources.plan import DevicePlan, get_plan
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
-
-
-def cluster_of(manifests: list[Manifest]) -> ClusterState:
-    """Build a cluster state from manifests, leaving out finished pods."""
-    cluster = ClusterState()
-    for kind, manifest in admit_all(manifests):
-        one = decode(kind, manifest)
-        if not (isinstance(one, Pod) and one.is_finished):
-            cluster.add(kind, one)
-    return cluster
 
 
 def nominated_pods(cluster: ClusterState) -> dict[str, list[Pod]]:
@@ -37,15 +26,6 @@ def nominated_pods(cluster: ClusterState) -> dict[str, list[Pod]]:
         if isinstance(pod, Pod) and pod.nominated_node_name and not pod.node_name:
             waiting.setdefault(pod.nominated_node_name, []).append(pod)
     return waiting
-
-
-def vector_cycle(vector: Manifest) -> tuple[Cycle, ClusterState]:
-    """Return the unstarted scheduling cycle and the cluster of a `cycle`, `preemption`, `volume` or `large` vector.
-
-    The cycle checks all nodes, starting at the first.
-    """
-    cycle, simulation = _load_cycle(vector)
-    return cycle, simulation.cluster
 
 
 def _load_cycle(vector: Manifest) -> tuple[Cycle, Simulation]:

@@ -553,13 +553,6 @@ class Audit:
         return any(problem.diagnosis.is_pending for problem in self.problems)
 
     @property
-    def awaits_controllers(self) -> bool:
-        """Whether a workload lacks pods for no known reason, so that a run with controllers would create them."""
-        return any(
-            row.diagnosis.outcome is Outcome.NOT_CREATED and not row.diagnosis.root_causes for row in self.problems
-        )
-
-    @property
     def has_problems(self) -> bool:
         """Whether anything is stuck, unexplained or fits on no node, or missing objects or pods leave that open."""
         fits_nowhere = any(problem.diagnosis.outcome is Outcome.UNSCHEDULABLE for problem in self.problems)

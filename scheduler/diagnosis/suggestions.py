@@ -162,11 +162,6 @@ def can_simulate(finding: Finding) -> bool:
     return is_searched or any(remedy.edits for remedy in finding.cause.remedies)
 
 
-def suggest_remedies(finder: ProblemFinder, finding: Finding) -> list[Remedy]:
-    """Return the finding's own remedies and the best searched fixes, with their simulated results, the best first."""
-    return advise_on(finder, finding)[0]
-
-
 def advise_on(finder: ProblemFinder, finding: Finding) -> tuple[list[Remedy], tuple[FirstFix, ...]]:
     """Return the result of `suggest_remedies`, and the fixes that the next finding's has to work after."""
     (finding,) = try_remedies(finder.simulation, [finding])

@@ -107,11 +107,6 @@ def factor_out(number: int, base: int, most: int | None) -> tuple[int, int]:
     return number, power
 
 
-def format_cpu(milli: int) -> str:
-    """Format millicores for display: `1500m`, `2`."""
-    return format_amount("cpu", milli)
-
-
 def format_amount(resource: str, amount: int) -> str:
     """Format millicores, bytes or units exactly, for a manifest, a command or a calculation: `1250m`, `2Gi`, `4`."""
     return format_together(resource, amount)[0]
@@ -199,14 +194,6 @@ def format_in_unit(amount: int, power: int, decimals: int = 2) -> str:
     whole, fraction = divmod(scaled + (2 * rest >= 1024**power), 10**decimals)
     text = f"{whole}.{fraction:0{decimals}d}".rstrip("0").removesuffix(".")
     return f"{'≈' if rest else ''}{'-' if amount < 0 else ''}{text}{BINARY_SUFFIXES[power]}"
-
-
-def format_memory(size: int) -> str:
-    """Format bytes with up to one decimal, in the largest unit that is exact or gives
-    at least 10: `8Gi`, `≈211.9Gi`. Only for `largest_free` in the board's JSON; pages use `format_resource`.
-    """
-    power = max(power for power in range(5) if abs(size) >= 10 * 1024**power or size % 1024**power == 0)
-    return format_in_unit(size, power, 1)
 
 
 def is_bytes(resource: str) -> bool:

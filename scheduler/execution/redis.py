@@ -120,10 +120,6 @@ def share_pause() -> AbstractContextManager[None]:
     return client().pause.guard_call()
 
 
-def is_reachable() -> bool:
-    return bool(try_command(client().ping, is_needed=True))
-
-
 def try_command(command: Callable[[], Any], *, is_needed: bool = False) -> Any:
     """Return the answer of Redis, or None if it fails or, unless the command `is_needed`, has just failed."""
     token = _ignores_pause.set(is_needed)

@@ -8,7 +8,6 @@ from typing import Literal, NotRequired, TypedDict, cast
 
 import msgspec
 
-from scheduler.compat.task_labels import restore_spans
 from scheduler.execution.redis import Unavailable, client, try_command
 
 TTL_SECONDS = 3600
@@ -109,9 +108,7 @@ def load_report(cluster_id: int, number: int) -> Report | None:
         packed = None
     if not packed:
         return _recent.get(key)
-    report = msgspec.json.decode(packed, type=Report)
-    restore_spans(report["tasks"])
-    return report
+    return msgspec.json.decode(packed, type=Report)
 
 
 def mark_in_process(cluster_id: int, numbers: Collection[int]) -> None:

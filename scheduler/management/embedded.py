@@ -3,7 +3,6 @@
 import contextlib
 import os
 import shutil
-import time
 from pathlib import Path
 
 import redis
@@ -70,15 +69,6 @@ def clear_stale_socket(socket: Path) -> None:
         # By default, the client would retry a dead socket for about four seconds.
         redis.Redis(unix_socket_path=str(socket), socket_timeout=2, retry=Retry(NoBackoff(), 0)).shutdown(nosave=True)
     socket.unlink(missing_ok=True)
-
-
-def wait_for_redis(url: str, seconds: float) -> str:
-    """Wait up to `seconds` for Redis to respond. Return "" on success, or else the last error message."""
-    deadline = time.monotonic() + seconds
-    while True:
-        if not (error := probe_redis(url)) or time.monotonic() > deadline:
-            return error
-        time.sleep(0.01)
 
 
 def probe_redis(url: str) -> str:

@@ -35,11 +35,6 @@ def read_configuration_text(
     return document, [*notices, *changes, *additions]
 
 
-def read_pasted_configuration(name: str, text: str) -> Any:
-    """Return the one configuration in a text of any accepted form, unvalidated. Raises `InvalidConfiguration`."""
-    return _find_document(name, text)[0]
-
-
 def _find_document(name: str, text: str) -> tuple[Any, list[Notice]]:
     reader = Reader()
     reader.read([Source(name, content=text.encode(errors="replace"))])

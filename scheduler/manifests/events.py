@@ -14,7 +14,6 @@ from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.messages import remove_quoted_values
 
 API_VERSIONS = ("", "v1", "events.k8s.io/v1")
-REASONS = tuple(EVENT_REASONS)
 MAX_MESSAGE = 2048
 _REASON = compile_lazily(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
 _QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")

@@ -28,7 +28,6 @@ from scheduler.reports.problems import list_counters
 from scheduler.reports.stylesheets import read_stylesheets
 from scheduler.reports.text import Heading, chain_commands, draw_bar, format_plain, indent_lines, section
 
-HEAD = ("#", "Status", "Root cause", "Pods", "Age")
 WORST = 6
 _LISTED, _BAR_WIDTH, _MAX_NAMED = 6, 24, 2
 _MAX_SECOND_COMMANDS = 400  # characters
@@ -176,9 +175,6 @@ class ProblemReport:
             ("Never checked", audit.NEVER_CHECKED),
         ]
         return [(label, strip_controls(text)) for label, text in scope if text]
-
-    def format_table(self) -> str:
-        return "\n".join(self.list_lines())
 
     def list_lines(self, *, bars: bool = False, shown: Sequence[Finding] | None = None) -> list[str]:
         """Return the findings `shown`, by default all, with their evidence. `bars` draws ready replicas."""

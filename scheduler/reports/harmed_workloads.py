@@ -1,7 +1,7 @@
 """Groups the workloads that a change harms by cause. The board, its lanes and What-if all show these groups."""
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
@@ -124,25 +124,6 @@ def _explain_cause(cases: list[_Case]) -> str:
     _, member, text = cases[0]
     is_shared = all(case.explanation == text for case in cases)
     return text if is_shared or not text else f"For example, {format_name(member.key)}: {text}"
-
-
-def recount_groups(
-    groups: Sequence[WorkloadGroup], summaries: Mapping[ObjectKey, WorkloadSummary], *, has_ended: bool
-) -> list[WorkloadGroup]:
-    """Give the harmed workloads the counts of another moment. After the end, those that have recovered are left out."""
-    recounted = []
-    for group in groups:
-        members = [] if group.is_harmed else group.members
-        for member in group.members if group.is_harmed else ():
-            summary = summaries.get(member.key)
-            if summary is None and not has_ended:
-                members.append(replace(member, ready=0))
-            elif summary and (summary.health.is_short or not has_ended):
-                counts = {"ready": summary.ready, "desired": summary.desired, "pending": len(summary.pending)}
-                members.append(replace(member, **counts, is_desired_known=summary.is_desired_known))
-        if members:
-            recounted.append(replace(group, members=members))
-    return recounted if any(group.is_harmed for group in recounted) else []
 
 
 def _name_group(group: WorkloadGroup, moment: Moment, *, is_first: bool) -> str:

@@ -4,13 +4,13 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 
 from scheduler.analysis.autoscaling.review import Launch
-from scheduler.compat.stored_results import is_interrupted
 from scheduler.engine.formatting import count, format_amount, format_name, join_sentences, list_some
 from scheduler.engine.objects import KINDS, ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.reports.profile_comparison import build_metrics_table
 from scheduler.reports.tables import Name, Table
 from scheduler.what_if.headings import describe_time_down, format_duration
+from scheduler.what_if.old_results import is_interrupted
 from scheduler.what_if.result import (
     NOUNS,
     Allocation,

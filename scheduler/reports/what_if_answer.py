@@ -8,12 +8,12 @@ from typing import Literal, NamedTuple
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.health import format_replicas
-from scheduler.compat.stored_results import find_settling, is_lack_of_room, omit_merge_note
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.tables import Name
 from scheduler.reports.what_if import format_fewest, format_room, get_down_seconds, name_briefly
 from scheduler.what_if.headings import describe_time_down, format_duration, format_reason
+from scheduler.what_if.old_results import find_settling, is_lack_of_room, omit_merge_note
 from scheduler.what_if.result import (
     FAILING,
     NOT_SELECTED,

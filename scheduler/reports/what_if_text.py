@@ -19,10 +19,6 @@ _MAX_ERROR = 1_000
 _MAX_GROUPS, _MAX_MEMBERS, _MAX_CONDITIONS, _MAX_COMMAND = 6, 4, 4, 160
 
 
-def format_table(result: Result, *, verbose: bool = False) -> str:
-    return "\n".join(list_lines(result, verbose=verbose))
-
-
 def list_lines(result: Result, *, on_terminal: bool = False, verbose: bool = False) -> list[str]:
     """Return the verdict, the cause, the fixes and one line of caveats. `verbose` adds every table."""
     answer = build_short_answer(result)

@@ -4,11 +4,9 @@ from scheduler.services.edits.redo import NOTHING_TO_REDO, Redoable, redo, redoa
 from scheduler.services.edits.undo import Undoable, undo, undo_to, undoable, undoables
 from scheduler.services.loading.branch import cluster_branch
 from scheduler.services.resources.clusters import cluster_create, cluster_delete, cluster_reset
-from scheduler.services.resources.node_changes import node_clone, node_edit
+from scheduler.services.resources.node_changes import node_clone
 from scheduler.services.resources.nodes import node_delete, nodes_cordon, nodes_drain
 from scheduler.services.resources.objects import (
-    object_create,
-    object_delete,
     objects_apply,
     objects_change,
     objects_delete,
@@ -21,7 +19,6 @@ from scheduler.services.running.cycles import Stepped, cycle_step, cycle_step_ph
 from scheduler.services.running.runs import run_pause, run_speed, run_start
 from scheduler.services.running.scenarios import scenario_cancel, scenario_load
 from scheduler.services.running.steps import take_step
-from scheduler.services.trials.fixes import fix_branch
 from scheduler.services.writing.commit import Busy, Committed, execute, write
 
 __all__ = [
@@ -42,14 +39,10 @@ __all__ = [
     "cycle_step_phase",
     "event_step",
     "execute",
-    "fix_branch",
     "node_clone",
     "node_delete",
-    "node_edit",
     "nodes_cordon",
     "nodes_drain",
-    "object_create",
-    "object_delete",
     "objects_apply",
     "objects_change",
     "objects_delete",

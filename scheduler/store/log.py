@@ -142,12 +142,6 @@ def newest_of_kind(cluster_id: int, kind: str, after: int, last: int, limit: int
     return _query_events(cluster_id, last, which, after, last, kind, limit)
 
 
-def find_added_objects(cluster_id: int, object_kind: str, after: int, last: int, limit: int) -> list[EventRow]:
-    """Return the first `limit` events with after < seq ≤ last that added an object of a kind, even if undone."""
-    which = f"{_WITHIN} AND kind = %s AND object_key LIKE %s ORDER BY seq LIMIT %s"
-    return _query_events(cluster_id, last, which, after, last, "ObjectAdded", f"{object_kind}/%", limit)
-
-
 def list_object_names(
     cluster_id: int, stretches: Sequence[EventRange], kind: str, object_kind: str
 ) -> list[tuple[int, str]]:
@@ -229,10 +223,6 @@ def read_cluster_column(cluster_id: int, column: Literal["name", "seq", "snapsho
     return rows[0][0]
 
 
-def count_saved_forecasts(cluster_id: int) -> int:
-    return count_forecasts_by_cluster([cluster_id]).get(cluster_id, 0)
-
-
 def count_forecasts_by_cluster(cluster_ids: Sequence[int]) -> dict[int, int]:
     """Count the saved forecasts of the clusters that have any."""
     which = f"cluster_id IN {format_placeholders(cluster_ids)} AND forecast IS NOT NULL GROUP BY cluster_id"
@@ -294,11 +284,6 @@ def list_possible_refusals(cluster_id: int, last: int) -> list[EventRow]:
     """Return the events up to `last` that may say that the import or a scenario could not create an object."""
     which = "seq <= %s AND ((kind = 'ObjectDeleted' AND payload LIKE %s) OR (kind = %s AND payload LIKE %s))"
     return _query_events(cluster_id, last, which, last, '%"forbidden"%', "ScenarioStepPlayed", '%"refused"%')
-
-
-def kinds_between(cluster_id: int, after: int, last: int) -> set[str]:
-    """Return the kinds of the events with after < seq ≤ last. This reads every row, so use it for short ranges."""
-    return {kind for (kind,) in read_rows(f"SELECT kind {_LOG} AND {_WITHIN} ORDER BY seq", cluster_id, after, last)}
 
 
 def last_reset(cluster_id: int, after: int, last: int) -> tuple[int, int] | None:

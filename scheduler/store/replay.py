@@ -110,14 +110,6 @@ def upgrade_checkpoints(cluster_id: int) -> int:
     return rewritten
 
 
-def catch_up(simulation: Simulation, cluster_id: int, seq: int) -> Simulation:
-    """Advance `simulation` to event `seq` by replaying the log, and return it.
-
-    After an undo or pruning in between, a newly loaded state is returned instead, so always use the return value.
-    """
-    return simulation if advance_state(simulation, cluster_id, seq) else load(cluster_id, seq)
-
-
 def advance_state(simulation: Simulation, cluster_id: int, seq: int) -> bool:
     """Replay the log up to event `seq`. After an undo or pruning in between, return False: the state is useless."""
     if simulation.seq >= seq:

@@ -11,7 +11,7 @@ from msgspec.json import encode
 from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
-from scheduler.analysis.caveats import Caveat, Level, format_title, select_level
+from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.health import Health
 from scheduler.analysis.lost_nodes import explain_unreplaced, list_lost_nodes
@@ -165,9 +165,6 @@ class Assessment:
 
     def find_owner(self, controller: ObjectKey) -> ObjectKey:
         return find_top_owner(self.run.after, controller, self.run.before)
-
-    def format_workload(self, controller: ObjectKey) -> str:
-        return format_title(self.find_owner(controller))
 
     def add(self, caveat: Caveat) -> None:
         record_caveat(self, caveat)

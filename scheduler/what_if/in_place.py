@@ -1,14 +1,10 @@
 """Finds the pods of a workload that a run has updated in place, and what that has cost."""
 
-from collections.abc import Iterable
-
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import parse_time
-from scheduler.engine.formatting import count
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION, was_updated_in_place
-from scheduler.what_if.result import WorkloadResult
 
 
 def list_updated_in_place(before: WorkloadSummary, after: WorkloadSummary) -> list[Pod]:
@@ -26,8 +22,3 @@ def were_all_unready(updated: list[Pod], after: WorkloadSummary) -> bool:
     conditions = filter(None, map(get_ready_condition, after.pods))
     ready_times = (condition.last_transition_time for condition in conditions if condition.status == "True")
     return all((parse_time(time) or 0) > began_us for time in ready_times)
-
-
-def describe_in_place(rows: Iterable[WorkloadResult]) -> str:
-    pods = sum(row.updated_in_place for row in rows)
-    return f"{count(pods, 'pod is', 'pods are')} updated in place." if pods else ""

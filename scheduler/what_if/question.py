@@ -5,7 +5,6 @@ from typing import Annotated, Any, Literal, Self, get_args, get_type_hints
 
 import msgspec
 
-from scheduler.compat.stored_questions import parse_unknown_fields
 from scheduler.engine.config.presets import PRESET_NAMES
 from scheduler.engine.errors import InputProblem, Invalid
 from scheduler.engine.labels.parser import parse
@@ -16,10 +15,10 @@ from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.autoscaler_inputs import MAX_NODE_GROUPS, AutoscalerInputs, parse_node_groups
 from scheduler.engine.versions import normalize_version
 from scheduler.what_if.amendment import Amendment
+from scheduler.what_if.old_results import parse_unknown_fields
 from scheduler.what_if.option import Names, Option
 
 Kind = Literal["apply", "outage", "drain", "scale-up", "scale-down", "profile"]
-KINDS: tuple[Kind, ...] = get_args(Kind)
 MAX_SEEDS, MAX_SURGE, MAX_NODE_TYPES = 50, 1_000, 20
 MAX_PROFILES, DEFAULT_RESTARTS, _MAX_RESTARTS = 7, 3, 20
 TOOLS = ("kubectl", "kubectl-server-side", "helm3", "helm4")

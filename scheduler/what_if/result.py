@@ -17,12 +17,12 @@ from scheduler.analysis.node_bricks import (
 )
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.compat.stored_results import parse_summary
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count, join_sentences
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.described import UNKNOWN_OWNER
 from scheduler.what_if.amendment import Amendment
+from scheduler.what_if.old_results import parse_summary
 from scheduler.what_if.summary import Summary
 from scheduler.what_if.tense import Tense
 
@@ -492,9 +492,6 @@ class Result(Struct):
 
     def add_caveats(self, *caveats: Caveat) -> None:
         self.set_caveats([*list_caveats(self), *caveats])
-
-    def list_summary_parts(self) -> Parts:
-        return self.summary_parts or (self.summary,)
 
     def set_summary(self, *parts: TextPart) -> None:
         self.summary, self.summary_parts = format_parts(parts), keep_parts(*parts)

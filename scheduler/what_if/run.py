@@ -195,10 +195,6 @@ class Run(SettlingRun):
         state.settings, state.stops_at_once = msgspec.structs.replace(state.settings, grace_periods=True), False
         self._recorded = _RECORDED | {ObjectPatched}
 
-    @property
-    def copies_pods(self) -> bool:
-        return self.assumptions.stands_in
-
     @cached_property
     def unchecked_uses(self) -> dict[str, Kind]:
         """For each namespace whose pods depend on a kind that the input lacks, one such kind."""

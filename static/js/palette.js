@@ -56,7 +56,7 @@ class Palette {
     this.dialog.showModal();
     this.list();
     if (!base) return;
-    const answer = await fetch(`${base}frame.json?lean=1`).catch(() => null);
+    const answer = await fetch(`${base}frame.json`).catch(() => null);
     if (answer?.ok) this.state = (await answer.json()).frame;
     this.list();
   }

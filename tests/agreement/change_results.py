@@ -32,7 +32,7 @@ def commit_case(cluster, case):
         return services.objects_apply(cluster.pk, [case.manifest])
     if key[0] == "Node":
         return services.node_delete(cluster.pk, key[2], requeues=False)
-    return services.object_delete(cluster.pk, *key)
+    return services.objects_delete(cluster.pk, [key])
 
 
 def read_shown(frame):
@@ -85,7 +85,7 @@ class EditSequence:
         pods = [get_key("Pod", pod) for _, pod in sorted(state.pods.items())]
         match self.draw.choice(["delete", "drain", "scale", "pod", "node", "remove"]):
             case "delete" if pods:
-                services.object_delete(pk, *self.draw.choice(pods))
+                services.objects_delete(pk, [self.draw.choice(pods)])
             case "drain":
                 services.nodes_drain(pk, [self.draw.choice(nodes)], ignore_budgets=False, requeues=False)
             case "scale":

@@ -260,9 +260,9 @@ def test_compare_keeps_the_verdict_of_the_forecast(generate, seed, tmp_path, adm
 @pytest.mark.parametrize(("needed", "cause"), [(HIGH, "no PriorityClass with name high"), (CLAIM, "does not exist")])
 def test_a_deleted_object_is_not_taken_for_one_that_the_input_lacks(needed, cause, tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*SHOP[:-1], *build.running(WEB, "a1", "a2", "b1")])
-    services.object_delete(cluster.pk, *identify_manifest(needed))
+    services.objects_delete(cluster.pk, [identify_manifest(needed)])
     assert BREAKS in admin_client.get("/c/test/what-if/compare/?origin=1", follow=True).text
-    services.object_delete(cluster.pk, "Pod", "default", "web-0")
+    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")])
     outcome = forecast_last(cluster).outcome
     assert outcome.verdict == "fails"
     assert cause in outcome.text

@@ -130,7 +130,7 @@ def test_the_forecast_of_a_deleted_cron_job_counts_its_pod(tmp_path):
     cluster = import_objects(tmp_path, [build.node("n1"), cron_job])
     finish_run(cluster)
     assert len(store.state_at(cluster.pk).pods) == 1
-    services.object_delete(cluster.pk, *identify_manifest(cron_job))
+    services.objects_delete(cluster.pk, [identify_manifest(cron_job)])
     cluster.refresh_from_db()
     outcome = forecast_last(cluster).outcome
     assert (outcome.verdict, outcome.heading) == ("ok", "1 pod of `default/cron` would be gone.")

@@ -68,7 +68,7 @@ def test_denied_pods_are_not_created_until_the_binding_is_deleted(tmp_path):
     assert "**1 of 3**" in forecast.heading
     assert "ValidatingAdmissionPolicy 'rule' with binding 'rule' denied request" in forecast.details
     finish_run(cluster)
-    services.object_delete(cluster.pk, *identify_manifest(NO_PODS[1]))
+    services.objects_delete(cluster.pk, [identify_manifest(NO_PODS[1])])
     forecast, state = play(cluster)
     assert (forecast.verdict, count_ready(state)) == ("ok", 3)
 
@@ -76,8 +76,8 @@ def test_denied_pods_are_not_created_until_the_binding_is_deleted(tmp_path):
 EDITS = {
     "scale": ("deployments", lambda pk: workloads_scale(pk, [WEB], 3)),
     "update": ("deployments", lambda pk: services.objects_apply(pk, [deployment("web", 1, image="app:2")])),
-    "create": ("deployments", lambda pk: services.object_create(pk, deployment("new", 1))),
-    "delete": ("deployments", lambda pk: services.object_delete(pk, *WEB)),
+    "create": ("deployments", lambda pk: services.objects_apply(pk, [deployment("new", 1)])),
+    "delete": ("deployments", lambda pk: services.objects_delete(pk, [WEB])),
     "add a pod": ("pods", lambda pk: services.objects_apply(pk, [pod("new")])),
     "clone a pod": ("pods", lambda pk: pods_clone(pk, ["default/web-0"], 1)),
     "requeue": ("pods", lambda pk: pods_requeue(pk, ["default/web-0"])),
@@ -291,7 +291,7 @@ WAYS_TO_LOSE = {
     ),
     "a graceful drain": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"], graceful=True),
     "a drain that requeues": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
-    "a deletion": lambda client, cluster: services.object_delete(cluster.pk, "Pod", "default", "once-0"),
+    "a deletion": lambda client, cluster: services.objects_delete(cluster.pk, [("Pod", "default", "once-0")]),
 }
 
 
@@ -338,7 +338,7 @@ def test_only_a_page_leaves_a_drained_pod_to_its_controller(tmp_path, admin_clie
 def test_a_blocked_drain_from_a_page_also_leaves_its_pods_to_their_controller(tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*ONE_REPLICA, budget("web", minAvailable=1)])
     drain_on_page(admin_client, cluster)
-    services.object_delete(cluster.pk, "PodDisruptionBudget", "default", "web")
+    services.objects_delete(cluster.pk, [("PodDisruptionBudget", "default", "web")])
     _, state = play(cluster)
     assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
 
@@ -427,7 +427,7 @@ def test_the_assistant_waits_for_a_pod_to_finish_as_the_forecast_does(tmp_path):
     brief = pod("brief", "a", cpu=3, annotations={"podium.dev/duration": "10m"})
     cluster = import_objects(tmp_path, [node("a"), brief])
     answer = ask_assistant("add", pod("new", cpu=3))
-    services.object_create(cluster.pk, pod("new", cpu=3))
+    services.objects_apply(cluster.pk, [pod("new", cpu=3)])
     forecast, state = play(cluster)
     assert (forecast.verdict, state.pod("default/new").node_name) == ("ok", "a")
     assert answer.verdict == "no improvement"

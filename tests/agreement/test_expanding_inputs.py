@@ -18,14 +18,14 @@ from scheduler.manifests.sources import Source
 from scheduler.models import Cluster, Job, KubeObject
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.analyses import what_if
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.loading.import_jobs import job_run
 from scheduler.services.resources.pods import pods_clone
-from tests.autoscaler_inputs import ZONE, a_machine, a_type, encode, zone_nodes
+from tests.autoscaler_inputs import ZONE, a_machine, a_type, encode, read_type_input, zone_nodes
 from tests.dashboard.imports.import_page import home, sent  # noqa: F401
 from tests.dashboard.roles import ApiClient
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.manifests import node
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
@@ -92,10 +92,10 @@ def test_every_way_in_refuses_too_many_offerings(
 )
 def test_offerings_are_counted_in_every_format(monkeypatch, build):
     monkeypatch.setattr(karpenter, "MAX_OFFERINGS", 6)
-    found = catalog.build_catalog(files.read_type_input(json.dumps(build(3))), lambda kind: ())
+    found = catalog.build_catalog(read_type_input(json.dumps(build(3))), lambda kind: ())
     assert sum(len(given.offerings) for given in found.instance_types) == 6
     with pytest.raises(Invalid, match="too many offerings"):
-        catalog.build_catalog(files.read_type_input(json.dumps(build(4))), lambda kind: ())
+        catalog.build_catalog(read_type_input(json.dumps(build(4))), lambda kind: ())
 
 
 def test_common_requirements_are_counted_before_they_are_expanded(monkeypatch):
@@ -107,12 +107,12 @@ def test_common_requirements_are_counted_before_they_are_expanded(monkeypatch):
     monkeypatch.delattr(StoredCatalog, "expand")
     assert ["too many values" in error.message for error in validate(CATALOG_KIND, manifest)] == [True]
     with pytest.raises(Invalid, match="too many values"):
-        files.read_type_input(json.dumps(manifest))
+        read_type_input(json.dumps(manifest))
 
 
 def test_a_file_of_tiny_values_is_refused():
     with pytest.raises(Invalid, match="too many values, expected at most 1,000,000"):
-        files.read_type_input('{"instanceTypes": [' + "0," * 1_000_001 + "0]}")
+        read_type_input('{"instanceTypes": [' + "0," * 1_000_001 + "0]}")
 
 
 @pytest.mark.slow

@@ -7,12 +7,12 @@ import msgspec
 
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.what_if_text import list_lines
-from scheduler.services.analyses import what_if_tasks
 from scheduler.services.analyses.what_if import describe_job
 from scheduler.what_if.result import Result
 from tests.dashboard.roles import ApiClient
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.services import wait_until
 
 
@@ -40,6 +40,6 @@ def _check_assistant(cluster, body, expected):
 
 
 def _finish_latest_job():
-    what_if_tasks.run_waiting_tasks(WhatIfJob.objects.latest("pk").pk)
+    run_waiting_tasks(WhatIfJob.objects.latest("pk").pk)
     wait_until(lambda: WhatIfJob.objects.latest("pk").is_finished)  # after a real commit, a thread may have taken it
     return describe_job(WhatIfJob.objects.latest("pk"))["result"]  # as it is served

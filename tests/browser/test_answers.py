@@ -58,7 +58,7 @@ def test_the_dock_hides_its_reason_closes_with_its_pod_and_tries_a_fix(visit, wr
     page = visit(reduced_motion="reduce").log_in().open("/c/demo/?select=pod:default/doomed")
     dock = page.locator("selection-dock")
     expect(dock).to_contain_text("needs 6 cpu")
-    elsewhere(services.object_delete, cluster.pk, "Pod", "default", "doomed")
+    elsewhere(services.objects_delete, cluster.pk, [("Pod", "default", "doomed")])
     expect(dock).to_be_hidden()
     page.locator(".pod-card[data-key='default/huge']").click()
     expect(dock.locator("fix-list[data-state=done]")).to_be_visible()

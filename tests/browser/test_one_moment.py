@@ -114,7 +114,7 @@ class Walker:
 
     def edit(self):
         pod = a_pod(f"added-{self.draws.randrange(10**6)}", cpu=self.draws.choice(["1", "64"]))
-        elsewhere(services.object_create, self.cluster.pk, pod)
+        elsewhere(services.objects_apply, self.cluster.pk, [pod])
 
     def edit_in_admin(self):
         link = self.page.locator(".rail a[data-label=Admin]")
@@ -204,7 +204,7 @@ def test_the_board_works_without_a_websocket(visit, writer, runner):
     page = visitor.open("/c/demo/")
     press_and_wait(page, "s", "s", "b")
     expect(lane(page, "active")).to_have_text("2")
-    elsewhere(services.object_create, cluster.pk, a_pod("late"))
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("late")])
     page.get_by_role("link", name="Edit 1 comes later").click()
     expect(page.locator("#status-sentence")).to_contain_text("default/late would go to node-")
     run_to_end(page)
@@ -223,7 +223,7 @@ def test_no_frame_waits_for_a_forecast_or_for_redis(visit, writer, monkeypatch):
     monkeypatch.setattr(forecasts, "play_edits", play_slowly)
     monkeypatch.setattr("dashboard.board.consumers.POLL_SECONDS", 60)
     page = board(visit().log_in())
-    elsewhere(services.object_create, cluster.pk, a_pod("late"))
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("late")])
     assert has_begun.wait(PATIENCE_MS / 1000)
     press_and_wait(page, "s")
     monkeypatch.setattr(notifications, "send_to_group", Mock(side_effect=TimeoutError))

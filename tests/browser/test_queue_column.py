@@ -5,7 +5,6 @@ import re
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.services.running.runs import run_to_end
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, violations_in_both
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -78,7 +77,7 @@ def test_pods_travel_only_on_a_step_forward_and_the_boxes_hold_still(visit, writ
     expect(page.locator(".cycle-pod")).to_contain_text("Placed in cycle 1")
     expect(page.locator(".queue-arrow[data-taken]")).to_have_count(0)
     expect(page.locator("#status-sentence")).to_have_text(headline)
-    elsewhere(services.object_create, cluster.pk, a_pod("other", schedulerName="volcano"))
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("other", schedulerName="volcano")])
     expect(page.locator(".queue-notes")).to_contain_text("1 for other schedulers")
     assert page.evaluate(LOCATE_BOXES) == boxes
 
@@ -118,7 +117,7 @@ def test_long_queues_and_many_nodes_stay_in_view(visit, site):
     page.keyboard.press("Escape")
     expect(page).to_have_url(re.compile("/c/demo/$"))
 
-    elsewhere(run_to_end, cluster.pk)  # no runner takes it up
+    elsewhere(lambda: services.run_start(cluster.pk, until="done", steps_per_second=0))  # no runner takes it up
     expect(page.locator("#status-sentence")).to_have_text("Running: 0 pods placed, 25 waiting.")
     elsewhere(services.run_pause, cluster.pk)
     expect(page.locator("#status-sentence")).to_contain_text("default/vast")
@@ -137,7 +136,7 @@ def test_long_queues_and_many_nodes_stay_in_view(visit, site):
 def test_a_pop_from_backoff_lights_the_arrow_out_of_that_queue(visit, site):
     cluster = elsewhere(lambda: a_cluster(nodes=1, pods=0, bound=0, name="demo", more=[a_pod("huge", cpu="64")]))
     elsewhere(services.cycle_step, cluster.pk)
-    elsewhere(services.object_create, cluster.pk, a_node("vast", cpu="96"))
+    elsewhere(services.objects_apply, cluster.pk, [a_node("vast", cpu="96")])
     elsewhere(services.cycle_step, cluster.pk, "ada")
     page = visit().open("/c/demo/")
     expect(page.locator(".queue-arrow[data-taken]")).to_have_text(["↑ Pop, skipping ActiveQ"])

@@ -41,7 +41,7 @@ def switch_and_return(page):
 def test_late_scores_replace_podiums_until_the_user_switches(visit, writer, tmp_path):
     cluster = elsewhere(lambda: a_cluster(nodes=26, pods=0, bound=0, name="lab"))
     scheduler = Requester(cluster.pk, "ada", is_scheduler=True)
-    elsewhere(services.object_create, cluster.pk, build_own_pod("a"))
+    elsewhere(services.objects_apply, cluster.pk, [build_own_pod("a")])
     elsewhere(bind_pod, scheduler, POD, "node-12")
     page = open_board(visit, "lab")
     expect(page.locator(".rows-headings")).to_contain_text("resource fit")

@@ -160,7 +160,7 @@ def test_each_pod_is_named_once_and_those_that_are_counted_on_focus(visit, write
         workload["spec"]["replicas"] = replicas
         elsewhere(services.objects_apply, cluster.pk, [workload])
         elsewhere(settle, cluster)
-    elsewhere(services.object_delete, cluster.pk, "Pod", "default", "system-0")
+    elsewhere(services.objects_delete, cluster.pk, [("Pod", "default", "system-0")])
     elsewhere(settle, cluster)
     page = board(visit().log_in())
     cell = page.locator("[data-node=node-0] .rows-bar")
@@ -182,7 +182,7 @@ def test_each_pod_is_named_once_and_those_that_are_counted_on_focus(visit, write
 
     page.emulate_media(reduced_motion="no-preference")
     page.evaluate(WATCH_GROWTH)
-    elsewhere(services.object_create, cluster.pk, a_pod("late"))
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("late")])
     expect(page.locator(FORECAST)).to_be_visible()
     press_and_wait(page, "s")
     expect(page.locator(".stage-heading")).to_contain_text("Why late went to")

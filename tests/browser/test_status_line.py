@@ -25,7 +25,7 @@ def test_a_long_sentence_and_a_refusal_leave_the_marker_in_sight(visit, writer, 
     visitor = visit().log_in()
     line = visitor.open("/c/test/nodes/").locator("status-line")
     expect(line.locator("#status")).to_be_hidden()
-    elsewhere(services.object_create, cluster.pk, a_pod("huge", cpu="900") | {"metadata": {"name": LONG_NAME}})
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("huge", cpu="900") | {"metadata": {"name": LONG_NAME}}])
     marker, page = line.locator(".marker"), visitor.page
     expect(marker).to_have_text("Leaves 1 Pending")
     assert line.bounding_box()["height"] == 36
@@ -63,7 +63,7 @@ def test_the_board_needs_one_request_for_an_edit_with_its_forecast(visit, writer
     expect(page.locator("run-lanes")).to_have_attribute("aria-busy", "false")
     page.wait_for_load_state("networkidle")
     page.on("request", lambda request: paths.append(urlsplit(request.url).path))
-    elsewhere(services.object_create, cluster.pk, a_pod("late"))
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("late")])
     expect(page.locator("#status-sentence")).to_contain_text("default/late would go to node-")
     expect(page.locator("#edit-menu .edit-outcome")).to_contain_text("default/late would go to node-")
     expect(page.locator("node-rows")).to_contain_text("forecast", ignore_case=True)

@@ -59,7 +59,7 @@ def test_a_pods_fixes_are_simulated_once_for_each_event(cluster, admin_client, m
     assert admin_client.get("/c/test/pods/default/large/fixes.json").json()["seq"] > seq
 
 
-@pytest.mark.parametrize("change", [services.undo, lambda pk: services.object_create(pk, a_node("later"))])
+@pytest.mark.parametrize("change", [services.undo, lambda pk: services.objects_apply(pk, [a_node("later")])])
 def test_a_forecast_gives_way_to_the_next_edit(cluster, change):
     services.nodes_cordon(cluster.pk, ["a1"])
     cluster.refresh_from_db()

@@ -5,13 +5,13 @@ import re
 
 import pytest
 import yaml
+from dashboard.compat.delta import encode_update
 from django.contrib import admin
 from django.contrib.auth.models import Permission, User
 from django.test import Client
 from django.urls import URLResolver, reverse
 
 from dashboard import urls
-from dashboard.compat.delta import encode_update
 from dashboard.pods.presenters import fixes
 from scheduler import services
 from scheduler.admin.packing import unpacked
@@ -24,10 +24,10 @@ from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.analyses import what_if
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from tests.autoscaler_inputs import a_pool
 from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.sensitive import CANARY, build_objects, build_pod, build_secret
 
 pytestmark = pytest.mark.django_db

@@ -1,17 +1,17 @@
 """Stores each of two clusters that differ only in sensitive values, and observes it as a user."""
 
 import pytest
+from dashboard.compat import tiles
 from django.db import transaction
 from django.test import Client
 
-from dashboard.compat import tiles
 from dashboard.cycles.presenters import rows as node_rows
 from scheduler import store
 from scheduler.engine.settings import Settings
 from scheduler.services.accounts.tokens import create_api_token
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.twins import FIRST, SECOND
 
 JOBS = "/api/v1/clusters/demo/what-if"

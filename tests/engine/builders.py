@@ -5,7 +5,6 @@ from typing import Any
 
 from msgspec.structs import fields
 
-from scheduler.conformance import cluster_of
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -13,6 +12,7 @@ from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import PodSpec
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.profile import Profiles
+from tests.engine.loading import cluster_of
 
 SPEC_FIELDS = {field.encode_name for field in fields(PodSpec)}
 

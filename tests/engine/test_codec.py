@@ -16,13 +16,14 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.codec import state as codec_state
 from scheduler.engine.simulation.codec.state import CHECKPOINT_FORMAT, Checkpoint
 from scheduler.engine.simulation.simulation import Simulation
+from tests.engine.logs import encode_log, event_to_row
 from tests.engine.random_commands import lived, scripts
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
 
 
 def as_stored(event: Event) -> Event:
     """Through the row, and through JSON as the database keeps it."""
-    row = codec.event_to_row(event)
+    row = event_to_row(event)
     payload = msgspec.json.decode(msgspec.json.encode(row["payload"]))
     return codec.event_from_row(row["seq"], row["at_us"], row["version"], row["kind"], payload)
 
@@ -51,7 +52,7 @@ def test_every_event_comes_back_as_it_was():
 def test_the_payload_as_text_is_the_payload_of_the_row():
     quiet = [Event(1, 0, happening) for happening in (events.ObjectDeleted("Pod", "default", "web"), *_bare())]
     for event in [*a_lively_scenario().log, *quiet]:
-        expected = msgspec.json.encode(codec.event_to_row(event)["payload"]).decode()
+        expected = msgspec.json.encode(event_to_row(event)["payload"]).decode()
         assert codec.payload_text(event) == expected
 
 
@@ -73,7 +74,7 @@ def _bare():
     ],
 )
 def test_a_row_says_what_the_event_is_about(happening, key, cycle):
-    row = codec.event_to_row(Event(1, 0, happening))
+    row = event_to_row(Event(1, 0, happening))
     assert (row["object_key"], row["cycle"]) == (key, cycle)
     assert "kind" not in row["payload"]
 
@@ -195,7 +196,7 @@ def test_whatever_happens_a_checkpoint_changes_nothing(script):
     """Live one life; live the same with a restart from a checkpoint after every command."""
     straight = lived(script)
     restarted = lived(script, restart=lambda one: codec.decode_checkpoint(codec.encode_checkpoint(one)))
-    assert codec.encode_log(restarted) == codec.encode_log(straight)
+    assert encode_log(restarted) == encode_log(straight)
 
 
 def test_the_checkpoint_format_rises_with_the_typed_fields():

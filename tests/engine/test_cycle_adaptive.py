@@ -5,7 +5,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from scheduler.conformance import cluster_of, nominated_pods, run_adaptive_vector
+from scheduler.conformance import nominated_pods, run_adaptive_vector
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle, format_fit_error
@@ -13,6 +13,7 @@ from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_node, a_pod
+from tests.engine.loading import cluster_of
 from tests.engine.vectors import Vector, params, rows
 
 

@@ -12,9 +12,9 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.commands import LoadScenario
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.scenario import ScenarioStep
-from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.parts import Departures
+from tests.engine.logs import encode_log
 from tests.engine.random_commands import lived, scripts
 from tests.engine.scenario import START_US, Scenario, a_node, a_pod, with_metadata
 
@@ -44,7 +44,7 @@ def a_busy_week(seed: int = 1) -> Scenario:
 
 
 def digest(scenario: Scenario) -> str:
-    return hashlib.sha256(codec.encode_log(scenario.log)).hexdigest()
+    return hashlib.sha256(encode_log(scenario.log)).hexdigest()
 
 
 @pytest.mark.slow
@@ -76,7 +76,7 @@ def test_every_invariant_holds_after_every_command_and_the_fold_is_the_life(scri
     for event in log:
         folded.apply(event)
     folded.validate()
-    assert codec.encode_log(lived(script)) == codec.encode_log(log)
+    assert encode_log(lived(script)) == encode_log(log)
 
 
 @pytest.mark.slow
@@ -86,7 +86,7 @@ def test_asking_hints_once_for_pods_that_are_alike_changes_nothing(script):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(QueuedPod, "hint_key", property(lambda queued: queued.key.encode()))
         asked_each = lived(script)
-    assert codec.encode_log(lived(script)) == codec.encode_log(asked_each)
+    assert encode_log(lived(script)) == encode_log(asked_each)
 
 
 def test_a_pod_whose_end_is_planned_twice_ends_once():

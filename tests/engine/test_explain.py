@@ -3,13 +3,13 @@
 import numpy as np
 import pytest
 
-from scheduler.conformance import vector_cycle
 from scheduler.engine.explain.steps import evaluate, explain_cell, explain_score
 from scheduler.engine.framework import Step, default_normalize
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.scale import default_scale, explain_fewest_first, explain_min_max
 from tests.engine.builders import a_cycle, a_node, a_pod
 from tests.engine.cycle_vectors import VECTORS
+from tests.engine.loading import vector_cycle
 from tests.engine.vectors import Vector
 
 CELLS_PER_ALGORITHM = 24

@@ -4,13 +4,13 @@ from typing import Any
 
 import pytest
 
-from scheduler.conformance import vector_cycle
 from scheduler.engine.cycle.trace import NOT_EVALUATED
 from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework import Code, Step
 from tests.engine.builders import a_cycle, a_node, a_pod
 from tests.engine.cycle_vectors import VECTORS
+from tests.engine.loading import vector_cycle
 from tests.engine.vectors import Vector
 
 NODES_PER_VECTOR = 24

@@ -8,6 +8,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
+from tests.engine.logs import encode_log
 from tests.engine.random_commands import lived, perform, scripts
 from tests.engine.scenario import START_US
 from tests.engine.workload_world import World, a_workload
@@ -17,7 +18,7 @@ from tests.engine.workload_world import World, a_workload
 @settings(max_examples=40)
 @given(scripts())
 def test_whatever_happens_a_fork_lives_on_as_the_original_would(script):
-    assert codec.encode_log(lived(script, restart=fork)) == codec.encode_log(lived(script))
+    assert encode_log(lived(script, restart=fork)) == encode_log(lived(script))
 
 
 @settings(max_examples=30)

@@ -14,7 +14,7 @@ from scheduler.analysis.dry_run import dry_run
 from scheduler.engine.commands import AddObject, UpdateObject
 from scheduler.engine.errors import Invalid
 from scheduler.engine.validation import validate
-from scheduler.manifests.anonymize import anonymise_input
+from tests.manifests.anonymising import anonymise_input
 from tests.what_if.asking import ask, find, load
 from tests.what_if.manifests import apart, deployment, node, pod, running, workload
 

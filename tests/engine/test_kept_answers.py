@@ -12,8 +12,8 @@ from scheduler.engine.events import Event, ObjectDeleted
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.runtime import cache as local_rows
-from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
+from tests.engine.logs import encode_log
 from tests.engine.scenario import START_US, a_pod, with_metadata
 from tests.engine.uncached import nothing_kept
 
@@ -164,8 +164,8 @@ def lived(script: list[Command]) -> list[Event]:
 @given(scripts())
 def test_a_life_is_the_same_without_anything_kept(script):
     with nothing_kept():
-        plain = codec.encode_log(lived(script))
-    assert codec.encode_log(lived(script)) == plain
+        plain = encode_log(lived(script))
+    assert encode_log(lived(script)) == plain
 
 
 @pytest.mark.slow
@@ -175,7 +175,7 @@ def test_preemption_is_the_same_without_anything_kept(script):
     with nothing_kept():
         plain = lived(script)
     event(f"evicted: {any(isinstance(one.happening, ObjectDeleted) and one.happening.by for one in plain)}")
-    assert codec.encode_log(lived(script)) == codec.encode_log(plain)
+    assert encode_log(lived(script)) == encode_log(plain)
 
 
 @settings(max_examples=20)
@@ -183,8 +183,8 @@ def test_preemption_is_the_same_without_anything_kept(script):
 def test_a_life_is_the_same_whether_rows_are_asked_one_by_one_or_together(script):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(local_rows, "_FEW_ROWS", 0)
-        together = codec.encode_log(lived(script))
-    assert codec.encode_log(lived(script)) == together
+        together = encode_log(lived(script))
+    assert encode_log(lived(script)) == together
 
 
 @pytest.mark.slow

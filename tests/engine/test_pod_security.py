@@ -6,8 +6,8 @@ from scheduler.analysis.workloads import find_obstacle, summarize_workload
 from scheduler.engine.admission.pod_security import find_violations, read_standard
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.simulation.batch import load_simulation
-from scheduler.manifests.anonymize import anonymise_input
 from tests.engine.pod_security_cases import SECURE, enforcing, secure
+from tests.manifests.anonymising import anonymise_input
 from tests.what_if.asking import ask, find
 from tests.what_if.manifests import deployment, node, pod, running
 

@@ -8,6 +8,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
+from tests.engine.logs import encode_log
 from tests.engine.scenario import START_US, Scenario, a_node, a_pod
 
 
@@ -106,7 +107,7 @@ def test_a_checkpoint_in_the_middle_plays_the_rest_alike():
     rest = scenario.to(10)
     again = Scenario()
     again.simulation, again.log = restored, []
-    assert codec.encode_log(again.to(10)) == codec.encode_log(rest)
+    assert encode_log(again.to(10)) == encode_log(rest)
 
 
 def test_the_fold_of_the_log_has_the_same_steps_to_come():

@@ -8,6 +8,7 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.framework.results import ClaimBinding
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
+from tests.engine.logs import event_to_row
 from tests.engine.scenario import Scenario, a_node, a_pod, kinds, with_metadata
 from tests.engine.storage_builders import a_claim, a_class, a_volume, using
 
@@ -262,7 +263,7 @@ def test_a_decision_survives_storage():
 
 
 def _stored(event):
-    row = codec.event_to_row(event)
+    row = event_to_row(event)
     return {name: row[name] for name in ("seq", "at_us", "version", "kind", "payload")}
 
 

@@ -8,7 +8,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from scheduler.conformance import vector_cycle
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster import columns as columns_module
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -18,6 +17,7 @@ from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_cluster, a_node, a_pod
 from tests.engine.cycle_vectors import VECTORS
+from tests.engine.loading import vector_cycle
 from tests.engine.vectors import Vector
 
 PROFILE = Profiles.default().first

@@ -14,7 +14,7 @@ from scheduler.engine.values.requests import scheduler_units
 from scheduler.manifests.autoscaler_status import SOURCE
 from scheduler.manifests.events import normalize_event
 from scheduler.manifests.instance_types.catalog import SuppliedInputs, build_catalog
-from scheduler.manifests.instance_types.files import MAX_BYTES, read_type_files, read_type_input
+from scheduler.manifests.instance_types.files import MAX_BYTES, read_type_files
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.sources import Source
 from tests.autoscaler_inputs import (
@@ -27,6 +27,7 @@ from tests.autoscaler_inputs import (
     a_status,
     a_type,
     encode,
+    read_type_input,
     zone_nodes,
 )
 from tests.what_if.manifests import node

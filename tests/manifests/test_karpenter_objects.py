@@ -21,7 +21,6 @@ from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.custom_resources import reduce_custom_resource
 from scheduler.manifests.instance_types.catalog import SuppliedInputs
-from scheduler.manifests.instance_types.files import read_type_input
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import Source
@@ -41,6 +40,7 @@ from tests.autoscaler_inputs import (
     a_status,
     a_type,
     encode,
+    read_type_input,
     require,
 )
 from tests.manifests.api_server import api  # noqa: F401

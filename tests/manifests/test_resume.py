@@ -106,7 +106,7 @@ def test_only_a_deletion_leaves_a_history_of_names(export):
     use_keyed_draws(cluster.pk)
     services.objects_apply(cluster.pk, [a_node("pool-x7k2b"), a_node("pool-9qz4w")])  # named as generated objects are
     assert export(cluster).err == ""
-    services.object_delete(cluster.pk, "Node", "", "pool-9qz4w")
+    services.objects_delete(cluster.pk, [("Node", "", "pool-9qz4w")])
     assert "the history that decides new names" in export(cluster).err
 
 

@@ -8,8 +8,8 @@ import pytest
 from scheduler.engine.objects import copy_without_nulls, kind_of, merge_patch
 from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.objects.workloads import find_templates
-from scheduler.manifests.anonymize import anonymise_input
 from scheduler.manifests.demo.production import PRODUCTION_DUMP
+from tests.manifests.anonymising import anonymise_input
 from tests.runs.kruise import DUMPS, RUNS, WORKLOADS, Imported, find_united, list_facts, read_dump
 from tests.what_if.asking import ask, redact
 

@@ -87,7 +87,7 @@ def make_random_edit(cluster, rng):
     name, node = f"extra-{state.seq}", rng.choice(list(state.objects("Node"))[1:] or list(state.objects("Node"))).name
     taint = {"key": name, "effect": rng.choice(["NoSchedule", "NoExecute"])}
     edits = [
-        lambda: services.object_create(pk, a_node(name)),
+        lambda: services.objects_apply(pk, [a_node(name)]),
         lambda: save_objects(pk, [a_pod(f"{name}-b"), a_pod(f"{name}-a")], {}),
         lambda: services.nodes_cordon(pk, [node]),
         lambda: services.nodes_drain(pk, [node], ignore_budgets=rng.random() < 0.5, graceful=rng.random() < 0.5),

@@ -83,7 +83,7 @@ class Life:
         services.objects_apply(self.cluster_id, [*objects, a_pod(self.new_name("claiming"), volumes=mounts)])
 
     def delete_pod(self) -> None:
-        services.object_delete(self.cluster_id, "Pod", *self.pick("Pod"))
+        services.objects_delete(self.cluster_id, [("Pod", *self.pick("Pod"))])
 
     def relabel_pod(self) -> None:
         key = ("Pod", *self.pick("Pod"))
@@ -104,7 +104,7 @@ class Life:
         services.objects_apply(self.cluster_id, [node])
 
     def delete_node(self) -> None:
-        services.object_delete(self.cluster_id, "Node", *self.pick("Node"))
+        services.objects_delete(self.cluster_id, [("Node", *self.pick("Node"))])
 
     def drain_node(self) -> None:
         """A budget blocks the drain. If the budget is then deleted, a retry evicts the pods."""
@@ -119,7 +119,7 @@ class Life:
         services.objects_apply(self.cluster_id, [budget, {**a_pod(name, nodeName=node), "status": status}])
         services.nodes_drain(self.cluster_id, [node], ignore_budgets=False)
         if self.chance.random() < 0.7:
-            services.object_delete(self.cluster_id, "PodDisruptionBudget", "default", name)
+            services.objects_delete(self.cluster_id, [("PodDisruptionBudget", "default", name)])
 
     def schedule(self) -> None:
         services.execute(self.cluster_id, *[Schedule()] * self.chance.randint(1, 4))

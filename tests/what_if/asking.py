@@ -11,8 +11,10 @@ from scheduler.engine.simulation.batch import START_US, load_simulation
 from scheduler.manifests.redaction import redact_manifest
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
+from scheduler.reports.what_if_text import list_lines
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
+from scheduler.what_if.result import Result
 
 
 def load(objects, configuration=None, start_us=START_US):
@@ -56,3 +58,7 @@ def ask_command(*arguments):
 
 def redact(objects, key=b"key", keep=()):
     return [redact_manifest(json.loads(json.dumps(item)), key, keep) for item in objects]
+
+
+def format_table(result: Result, *, verbose: bool = False) -> str:
+    return "\n".join(list_lines(result, verbose=verbose))

@@ -6,20 +6,19 @@ from pathlib import Path
 
 import msgspec
 import pytest
-
 from scheduler.compat.what_if_branch import start_branch
+
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import POOL_LABEL, CatalogSpec
 from scheduler.engine.simulation.driver import Driver
 from scheduler.reports.what_if import build_tables
-from scheduler.reports.what_if_text import format_table
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, a_node_class, a_pool, require
 from tests.engine.autoscalers.karpenter.manifests import CAPACITY_TYPE
 from tests.engine.autoscalers.node_group_world import EKS, an_event, wait_for_controllers
-from tests.what_if.asking import ask, find, load, read
+from tests.what_if.asking import ask, find, format_table, load, read
 from tests.what_if.manifests import ZONE, apart, deployment, mounting, pod, running, volume_and_claim
 from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 

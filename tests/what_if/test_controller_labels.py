@@ -7,9 +7,9 @@ from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.diagnosis.pods import identify_shape
 from scheduler.engine.objects import merge_patch
-from scheduler.manifests.anonymize import anonymise_input
 from tests.engine.pod_label_cases import CASES, INDEX, REVISION, build, check_pod
 from tests.engine.workload_world import World, a_template, a_workload
+from tests.manifests.anonymising import anonymise_input
 from tests.what_if.asking import ask, find, load
 from tests.what_if.manifests import HOSTNAME, node, running, workload
 

@@ -11,10 +11,9 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.expander_priorities import read_priorities
 from scheduler.manifests.instance_types.catalog import build_catalog
-from scheduler.manifests.instance_types.files import read_type_input
-from scheduler.reports.what_if_text import format_table
+from tests.autoscaler_inputs import read_type_input
 from tests.engine.autoscalers.node_group_world import EKS, GKE, IMAGE, an_event
-from tests.what_if.asking import ask, ask_command
+from tests.what_if.asking import ask, ask_command, format_table
 from tests.what_if.manifests import ZONE, budget, deployment, mounting, node, pod, running, volume_and_claim
 from tests.what_if.node_groups import autoscaler, group
 

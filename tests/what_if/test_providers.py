@@ -8,9 +8,9 @@ import pytest
 from scheduler.diagnosis.pods import Diagnoser
 from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.objects.providers import COMPUTE_TYPE, GKE_POOL
-from scheduler.manifests.anonymize import anonymise_input
 from scheduler.reports.controls import word_for_page
 from tests.autoscaler_inputs import TYPE, a_machine
+from tests.manifests.anonymising import anonymise_input
 from tests.scheduler.commands import run
 from tests.what_if.asking import ask, load
 from tests.what_if.manifests import (

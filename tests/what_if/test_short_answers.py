@@ -10,7 +10,7 @@ from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.notices import Coverage, build_omission
 from scheduler.reports.what_if_answer import build_short_answer
 from scheduler.reports.what_if_page import arrange_result, build_result_page
-from scheduler.reports.what_if_text import format_markdown, format_table
+from scheduler.reports.what_if_text import format_markdown
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.comparison import compare_states
@@ -18,7 +18,7 @@ from scheduler.what_if.headings import describe_failure
 from scheduler.what_if.nodes import set_cordon
 from scheduler.what_if.question import Question, Release
 from scheduler.what_if.result import Failure, Result, WorkloadResult
-from tests.what_if.asking import ask, find, load
+from tests.what_if.asking import ask, find, format_table, load
 from tests.what_if.manifests import KEY, SCRATCH, ZONE, budget, deployment, node, pod, running, workload, zoned_nodes
 from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 

@@ -19,7 +19,6 @@ from django.utils.deprecation import MiddlewareMixin
 from dashboard.board.edits.admin_pages import AdminPage
 from dashboard.common.actions import MAY_NOT
 from dashboard.common.views import cluster_or_404, show
-from dashboard.load import SETTLE
 from scheduler import store
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.admin.navigation import set_current_cluster
@@ -190,7 +189,7 @@ def _take_position(request: HttpRequest, cluster: Cluster) -> tuple[int, int]:
         raise Http404(f"Event {at} is older than the history that `{cluster.name}` keeps.")
     vars(request)["past_cluster"] = as_of(cluster, at)  # for `show`
     query = request.GET.copy()
-    for name in (*_POSITION, SETTLE):
+    for name in _POSITION:
         query.pop(name, None)
     request.GET, request.META["QUERY_STRING"] = query, query.urlencode()  # type: ignore[assignment]
     return at, head

@@ -12,7 +12,7 @@ from django.http import Http404, QueryDict
 from dashboard.board.consumers import BAD_MESSAGE, LIVE_REST_SECONDS, ClusterConsumer
 from dashboard.board.feed import Feed
 from dashboard.board.frames.changes import diff_frames
-from dashboard.board.frames.forms import asks_for_lean_frames, parse_view
+from dashboard.board.frames.forms import parse_view
 from dashboard.board.frames.presenters import Occasion
 from dashboard.board.frames.schemas import View
 from dashboard.board.frames.sharing import get_shared_frames
@@ -52,7 +52,6 @@ class FrameConsumer(ClusterConsumer):
     def __init__(self) -> None:
         super().__init__()
         self._view: View | None = None
-        self._is_lean = False
         self._view_id = self._number = self._acknowledged_number = 0
         self._subscribed_at = self._edited_at = float("-inf")
         self._read_at = float("-inf")  # of the status from which the shown frame was built
@@ -81,8 +80,7 @@ class FrameConsumer(ClusterConsumer):
 
     def _subscribe(self, message: _Subscription) -> None:
         """Switch to the view in the message, restart the numbering of messages, and queue an update for that view."""
-        query = QueryDict(message.query)
-        self._view, self._is_lean = parse_view(query), asks_for_lean_frames(query)
+        self._view = parse_view(QueryDict(message.query))
         self._view_id, self._number, self._shown = message.id, 0, {"stamp": message.stamp}
         self._shared = get_shared_frames(self.cluster_id)
         self._subscribed_at = self.changed_at = monotonic()  # the page's frame may be newer than the last poll
@@ -187,9 +185,7 @@ class FrameConsumer(ClusterConsumer):
             return False
         occasion = Occasion.SCORING if progress else Occasion.USUAL
         written_seq = min(self._find_written_seq(cluster.seq), cluster.seq)  # an edit may be newer than the status
-        frame, seconds = await self._shared.build(
-            cluster, status.revision, view, rights, occasion, written_seq, self._is_lean
-        )
+        frame, seconds = await self._shared.build(cluster, status.revision, view, rights, occasion, written_seq)
         if frame is None and view.at and view is self._view:
             self._view = None
             await self.send_json({"type": "absent"})

@@ -12,7 +12,7 @@ from scheduler.models import Cluster
 
 
 def present_first_frame(request: HttpRequest, cluster: Cluster, view: View) -> Frame:
-    """Return the lean frame of `view` to embed in a page's HTML, for the request's user. It may lack slow parts.
+    """Return the frame of `view` to embed in a page's HTML, for the request's user. It may lack slow parts.
 
     Only `view.at` chooses the moment: a `cluster` from `as_of` is taken at its latest event.
     """
@@ -20,6 +20,6 @@ def present_first_frame(request: HttpRequest, cluster: Cluster, view: View) -> F
     if vars(latest).pop("at", None):
         latest.seq = vars(latest).pop("head_seq")
     rights = Rights.of(request.user, cluster.pk)._replace(views_values=may_view_values(request))
-    presenter = FramePresenter(latest, view, rights, Occasion.FIRST, is_lean=True)
+    presenter = FramePresenter(latest, view, rights, Occasion.FIRST)
     presenter.log = get_edit_log(request, cluster, presenter.seq)
     return presenter.present()

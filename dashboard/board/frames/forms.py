@@ -43,11 +43,6 @@ def parse_view(query: QueryDict) -> View:
     )
 
 
-def asks_for_lean_frames(query: QueryDict) -> bool:
-    """Return whether the client needs none of the parts that only earlier releases drew."""
-    return "lean" in query
-
-
 def parse_phase(query: QueryDict) -> str:
     """Return the phase in `upto`, or "". Raises `Http404` unless it is one of `MAIN_PHASES` before Bind."""
     phase = query.get("upto", "")

@@ -25,7 +25,6 @@ from dashboard.board.status.titles import name_change
 from dashboard.board.table.loading import TableRequest, load_table
 from dashboard.board.table.schemas import WorkloadTable
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
-from dashboard.compat.frame_parts import add_retired_parts
 from dashboard.cycles.rows.step import load_question_rows, load_step_rows
 from dashboard.lanes.presenters.forecast import present_edit_lanes
 from dashboard.lanes.presenters.picture import load_closed_timeline, load_timeline
@@ -65,13 +64,11 @@ class Occasion(Enum):
 class FramePresenter:
     """Builds one frame. Every part is read at `seq`, however the log grows meanwhile.
 
-    `cluster` is the row at the latest event. A frame that `is_lean` lacks the parts that only earlier releases drew.
+    `cluster` is the row at the latest event.
     """
 
-    def __init__(
-        self, cluster: Cluster, view: View, rights: Rights, occasion: Occasion = Occasion.USUAL, is_lean: bool = False
-    ) -> None:
-        self.cluster, self.view, self.rights, self.occasion, self.is_lean = cluster, view, rights, occasion, is_lean
+    def __init__(self, cluster: Cluster, view: View, rights: Rights, occasion: Occasion = Occasion.USUAL) -> None:
+        self.cluster, self.view, self.rights, self.occasion = cluster, view, rights, occasion
         self.seq = view.at or cluster.seq
         self.phase = "PreScore" if occasion is Occasion.SCORING else view.upto
         self._past = Position(view.at, view.upto) if view.at else None
@@ -104,8 +101,6 @@ class FramePresenter:
             self._add_admin_line(frame)
         else:
             self._add_page(frame)
-        if not self.is_lean:
-            add_retired_parts(self, frame)
         if self._lacks_parts:
             frame["stamp"] = ""
         return frame

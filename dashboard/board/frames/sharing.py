@@ -66,14 +66,7 @@ class _SharedFrames:
                 delay.close()
 
     async def build(
-        self,
-        cluster: Cluster,
-        revision: str,
-        view: View,
-        rights: Rights,
-        occasion: Occasion,
-        written_seq: int = 0,
-        is_lean: bool = False,
+        self, cluster: Cluster, revision: str, view: View, rights: Rights, occasion: Occasion, written_seq: int = 0
     ) -> _Built:
         """Return a view's frame and its build time. It is built once for all who ask for the same in a `revision`.
 
@@ -81,7 +74,7 @@ class _SharedFrames:
         """
         if revision != self._revision or len(self._frames) > _MAX_KEPT:
             self._revision, self._frames = revision, {}
-        frames, key = self._frames, (view, rights, occasion, is_lean)
+        frames, key = self._frames, (view, rights, occasion)
         if key not in frames:
             presenter = FramePresenter(copy(cluster), *key)
             stamp = build_stamp(revision, rights)

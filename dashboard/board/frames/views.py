@@ -2,7 +2,7 @@
 
 from django.http import HttpRequest, HttpResponse
 
-from dashboard.board.frames.forms import asks_for_lean_frames, parse_view
+from dashboard.board.frames.forms import parse_view
 from dashboard.board.frames.presenters import FramePresenter, Occasion
 from dashboard.board.frames.schemas import Rights, build_stamp, read_revision
 from dashboard.board.steps import find_target
@@ -26,7 +26,7 @@ def get_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     if "to" in request.GET:
         at, phase, has_moved = find_target(request, cluster)
         view = view._replace(at=at, upto=phase if at else "", is_replayed=request.GET["to"] == "forward")
-    frame = FramePresenter(cluster, view, rights, is_lean=asks_for_lean_frames(request.GET)).present(stamp)
+    frame = FramePresenter(cluster, view, rights).present(stamp)
     return json_response({"frame": frame, "has_moved": has_moved})
 
 
@@ -41,7 +41,7 @@ def get_late_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         return HttpResponse(status=204)
     rights = Rights.of(request.user, cluster.pk)
     stamp = build_stamp(read_revision(cluster), rights)
-    frame = FramePresenter(cluster, view, rights, Occasion.LATE, asks_for_lean_frames(request.GET)).present()
+    frame = FramePresenter(cluster, view, rights, Occasion.LATE).present()
     if frame["stamp"] != stamp:  # a forecast was saved, which other pages show too
         publish(cluster.pk, cluster.seq, events=())
     return json_response({"frame": frame})

@@ -128,10 +128,6 @@ def load_effects(cluster: Cluster, run: RecordedRun) -> EditEffects:
     return read_effects(cluster, load_edit_rows(cluster.pk, [parts[-1].first_seq])[0] if parts else None)
 
 
-def load_affected_owners(cluster: Cluster, run: RecordedRun) -> list[ObjectKey]:
-    return list(load_effects(cluster, run).affected)
-
-
 def present_pod_lane(
     lives: Lives, key: str, seq: int, edit_seqs: Sequence[int] = (), node_names: Mapping[str, str] | None = None
 ) -> Picture | None:

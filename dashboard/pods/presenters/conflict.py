@@ -1,15 +1,8 @@
 """Presents the constraints of a pod that no node satisfies, with its parties and the nearest nodes."""
 
 from dashboard.pods.schemas import ConflictConstraint, ConflictView
-from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
+from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.framework import Constraint
-
-
-def build_conflict_view(cycle: Cycle) -> ConflictView | None:
-    """Return the conflict of an attempt that found no node, or None if it has none."""
-    conflict = find_conflict(cycle)
-    return present_conflict(conflict) if conflict else None
 
 
 def present_conflict(conflict: Conflict) -> ConflictView:

@@ -12,7 +12,7 @@ from dashboard.cycles.presenters.loading import open_attempt
 from dashboard.cycles.presenters.preemption import build_preemption_view
 from dashboard.cycles.presenters.summary import summarize_cycle
 from dashboard.cycles.schemas import PreemptionView
-from dashboard.pods.presenters.columns import REFUSED, Columns, build_columns
+from dashboard.pods.presenters.columns import Columns, build_columns
 from dashboard.pods.presenters.conflict import present_conflict
 from dashboard.pods.presenters.devices import DeviceReport, build_device_report
 from dashboard.pods.schemas import ConflictView, FreeBar, FreeChart, FunnelView, WhyResource
@@ -159,10 +159,6 @@ def _summarize_resource(room: FreeCapacity, usable: BoolArray, names: list[str])
         "whole": texts[2],
         "total": texts[3],
     }
-
-
-def _count_rejected_nodes(found: Evidence) -> int:
-    return int((found.columns.verdicts == REFUSED).sum()) if found.columns is not None else 0
 
 
 def build_free_chart(room: FreeCapacity, rows: BoolArray) -> FreeChart:

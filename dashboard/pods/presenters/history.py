@@ -33,16 +33,6 @@ class Line(NamedTuple):
     cycle: int | None = None
 
 
-def load_history(cluster_id: int, key: str, up_to: int, limit: int = LINES) -> list[Line]:
-    """Return the history of the pod `key` (namespace/name) up to event `up_to`, newest first, without undone events."""
-    rows = Event.objects.filter(cluster_id=cluster_id, object_key=f"Pod/{key}", seq__lte=up_to).exclude(
-        kind="BindingAwaited"
-    )
-    rows = rows.filter(build_lineage_filter(cluster_id, up_to)).order_by("-seq")[:limit]
-    actors = ActorFinder(cluster_id)
-    return [_describe_event(row, actors) for row in rows]
-
-
 def load_notes(cluster_id: int, key: str, after: int, up_to: int) -> list[Line]:
     """Return the latest of what happened to a pod without moving it: edits, warnings and planned evictions."""
     rows = Event.objects.filter(build_lineage_filter(cluster_id, up_to, after=after), cluster_id=cluster_id)

@@ -4,7 +4,7 @@ Queue moves, including those caused by timers, are read from the log. Hints are 
 each event.
 """
 
-from typing import Any, NamedTuple
+from typing import Any
 
 from django.db.models import Q
 
@@ -45,11 +45,6 @@ WHAT = {
     FORCE_ACTIVATE.label: "Retry requested",
 }
 """Labels for retries that no object change triggered, keyed by the cause of the queue move."""
-
-
-class EventEffect(NamedTuple):
-    row: Event
-    what: str
 
 
 def build_retry_history(cluster: Cluster, key: str, up_to: int, chosen: int | None = None) -> PodStory:

@@ -9,12 +9,7 @@ from scheduler.analysis.subsets import find_composite
 from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
-from scheduler.selectors.problems import get_audit, get_quick_audit
-
-
-def load_findings(cluster: Cluster, key: ObjectKey) -> list[Finding]:
-    """Diagnosing a large cluster takes seconds, so it is skipped during a run and for a healthy workload."""
-    return _select_causes(get_audit(cluster), key) if _needs_diagnosis(cluster, key) else []
+from scheduler.selectors.problems import get_quick_audit
 
 
 def load_quick_findings(cluster: Cluster, key: ObjectKey) -> list[Finding] | None:

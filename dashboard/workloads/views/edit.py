@@ -39,4 +39,5 @@ def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str
         return redirect(get_object_url(row, key))
     size = count(replicas, "replica")
     text = f"Scaled {name} to {size}." if committed.events else f"{name} is already set to {size}."
-    return actions.finish_change(request, row, committed, text, get_object_url(row, key))
+    actions.announce_change(request, text, committed, row)
+    return redirect(get_object_url(row, key))

@@ -12,11 +12,6 @@ from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
 
 
-def list_args_errors(name: str, args: Manifest) -> list[str]:
-    """Return the error messages for a plugin's arguments as if it were enabled. Paths are relative to the arguments."""
-    return list(map(str, find_args_errors(name, args)))
-
-
 def find_args_errors(name: str, args: Manifest) -> list[Invalid]:
     """Return the errors behind `list_args_errors`."""
     args = copy_without_nulls(args)

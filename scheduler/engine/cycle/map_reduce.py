@@ -99,11 +99,6 @@ class Scoring(ScoreContext):
         )
 
 
-def concatenate(parts: list[Int64Array]) -> Int64Array:
-    """Join one plugin's score arrays for consecutive node ranges into one array."""
-    return np.concatenate(parts) if parts else np.zeros(0, np.int64)
-
-
 def compute_raw_scores(
     scoring: Scoring, plugin: Plugin, first: int, last: int, errors: CellErrors | None
 ) -> Int64Array:

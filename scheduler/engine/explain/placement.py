@@ -128,16 +128,6 @@ def find_rival(scores: Scores) -> int | None:
     return next((int(places[0]) for places in (tied, find_runners_up(scores)) if len(places)), None)
 
 
-def list_gains(scores: Scores) -> list[tuple[str, int]]:
-    """Return (plugin, weighted lead) for each plugin that favors the winner over the next best node, largest first."""
-    other = find_rival(scores)
-    if other is None:
-        return []
-    rows = ((name, scores.weighted(name)) for name in scores.normalized)
-    found = [(name, int(row[scores.winner] - row[other])) for name, row in rows]
-    return sorted(((name, gain) for name, gain in found if gain > 0), key=lambda one: -one[1])
-
-
 def find_deciding_plugins(totals: Int64Array, winner: int, points: Mapping[str, Int64Array]) -> dict[str, int]:
     """Return the plugins without whose `points` another node catches up with the winner, the most decisive first.
 

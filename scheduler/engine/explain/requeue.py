@@ -73,14 +73,6 @@ IMPLICIT_RETRY_REASON = (
 )
 
 
-def list_hint_answers(before: Simulation, happening: EventPayload, pod: str) -> list[HintAnswer]:
-    """Return the queueing hint results of an event for the pod `namespace/name`; [] unless unschedulable or gated.
-
-    `before` is the state just before the event. It is not modified.
-    """
-    return [one.answer for one in explain_hint_answers(before, happening, pod)]
-
-
 def explain_hint_answers(before: Simulation, happening: EventPayload, pod: str) -> list[ExplainedAnswer]:
     """Return the queueing hint results of an event for the pod `namespace/name`, each with its explanation.
 

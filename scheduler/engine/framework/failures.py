@@ -193,11 +193,3 @@ class Statement:
     setting: str = ""
     detail: str = ""
     names_holder: bool = False  # whether `text` says whose pods are in the way
-
-
-def describe_nodes(cycle: CycleContext, rows: BoolArray) -> str:
-    """Return a phrase for the nodes in a mask, such as `all 6 eligible nodes` or `both nodes`."""
-    nodes, noun = int(rows.sum()), "node" if rows.all() else "eligible node"
-    if nodes == 1:
-        return f"the only {noun} (`{cycle.snapshot.names[int(rows.argmax())]}`)"
-    return f"both {noun}s" if nodes == 2 else f"all {nodes:,} {noun}s"

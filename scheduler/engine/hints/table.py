@@ -20,7 +20,6 @@ IMPLICIT = Registration(event_of(NODE, Action.UPDATE_NODE_TAINT))
 tainted.
 """
 
-_on = on_event
 _TABLE: dict[str, tuple[Registration, ...]] = {}
 """Registrations by plugin name, for plugins written against 0.1.0. New ones implement `events_to_register`."""
 

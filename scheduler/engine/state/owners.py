@@ -11,7 +11,6 @@ from scheduler.engine.cluster.dependents import CONTROLLED_KINDS
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, kind_of, select_kinds
 from scheduler.engine.objects.base import Manifest, get_controller, get_key
-from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.engine.state.input_cache import InputCache
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.workloads.daemon_set import DaemonPods
@@ -39,7 +38,6 @@ def is_orphan(value: KubernetesObject) -> bool:
     return get_controller(value) is None
 
 
-_ADOPTABLE = frozenset(kind.label for kind in WorkloadKind)
 _NO_POD_CACHES: dict[str, OwnedPodCache] = {}
 
 
@@ -59,7 +57,6 @@ class Owners:
         self._owned: dict[ObjectKey, dict[str, dict[ObjectKey, None]]] = {}
         self._initial: dict[str, Mapping[ObjectKey, Sequence[str]]] = {}  # by kind; `_owned` overrides an owner
         self.first_pass_us: int | None = None
-        self._orphans: dict[str, dict[ObjectKey, None]] = {kind: {} for kind in sorted(_ADOPTABLE)}
         self._crews: dict[ObjectKey, dict[str, OwnedPodCache]] = {}
         self._inherited: dict[ObjectKey, dict[str, OwnedPodCache]] = {}  # shared with others, copied on first use
         self._subsets: dict[ObjectKey, ExistingSubset] = {}
@@ -78,8 +75,6 @@ class Owners:
         owners = cls({})
         for kind in filter(is_indexed, cluster.objects):
             owners._initial[kind] = cluster.group_keys(kind, controller_of)
-            if kind in _ADOPTABLE:
-                owners._orphans[kind] = {get_key(kind, orphan): None for orphan in cluster.select(kind, is_orphan)}
         return owners
 
     def _read_owned(self, owner: ObjectKey) -> dict[str, dict[ObjectKey, None]]:
@@ -93,10 +88,6 @@ class Owners:
     def add(self, kind: str, value: KubernetesObject) -> ObjectKey | None:
         """Index a new or updated object, and return its controller's key."""
         owner, key = controller_of(value), get_key(kind, value)
-        if kind in _ADOPTABLE:
-            self._orphans[kind].pop(key, None)
-            if is_orphan(value):
-                self._orphans[kind][key] = None
         if owner is not None and kind in CONTROLLED_KINDS:
             owned = self._owned[owner] = self._read_owned(owner)
             owned.setdefault(kind, {})[key] = None
@@ -105,7 +96,6 @@ class Owners:
 
     def remove(self, kind: str, value: KubernetesObject) -> ObjectKey | None:
         owner, key = controller_of(value), get_key(kind, value)
-        self._orphans.get(kind, {}).pop(key, None)
         if owner is not None and (owned := self._read_owned(owner)):
             self._owned[owner] = owned
             owned.get(kind, {}).pop(key, None)
@@ -120,10 +110,6 @@ class Owners:
         """Return the keys of the objects that `owner` controls, grouped by kind, or only those of `kind`."""
         owned = self._read_owned(owner)
         return list(owned.get(kind, ())) if kind else [key for one in sorted(owned) for key in owned[one]]
-
-    def orphans(self, kind: str) -> Sequence[ObjectKey]:
-        """Return the keys of the workloads of this kind without a controller, which a UnitedDeployment may adopt."""
-        return list(self._orphans[kind])
 
     def get_pod_cache(self, owner: ObjectKey, label: str) -> OwnedPodCache:
         """Return the cache of the owner's pods for this revision label, creating it on first use."""
@@ -151,7 +137,6 @@ class Owners:
             owner: {kind: dict(keys) for kind, keys in owned.items()} for owner, owned in self._owned.items()
         }
         copied._initial, copied.first_pass_us = self._initial, self.first_pass_us
-        copied._orphans = {kind: dict(keys) for kind, keys in self._orphans.items()}
         copied.current_sets, copied.replicas = self.current_sets, self.replicas
         return copied
 

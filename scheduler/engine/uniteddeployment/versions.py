@@ -19,7 +19,6 @@ GROUP = "apps.kruise.io"
 RELEASES = {"v1alpha1": "OpenKruise 1.9", "v1beta1": "OpenKruise after 1.9"}
 """The OpenKruise whose CRD each version is written for."""
 VERSIONS = tuple(RELEASES)
-PATH = "spec.template.cloneSetTemplate.spec.updateStrategy"
 _POLICIES = ("ReCreate", "InPlaceIfPossible", "InPlaceOnly")
 _EXCLUDE_LABEL = f"{GROUP}/cloneset-scaling-exclude-preparing-delete"
 _PRE_DOWNLOAD_ANNOTATIONS = {

@@ -79,10 +79,6 @@ def anonymise_coverage(coverage: Coverage, kinds: Collection[str]) -> Coverage:
     return Coverage(lists, (ANONYMOUS_OMISSION,) if lacks_objects else (), read_at=read_at)
 
 
-def anonymise_input(manifests: list[Manifest], configuration: Manifest) -> tuple[list[Manifest], Manifest]:
-    return anonymise_cluster(manifests, configuration, Settings())[:2]
-
-
 def anonymise_cluster(
     manifests: list[Manifest], configuration: Manifest, settings: Settings, names: Names | None = None
 ) -> tuple[list[Manifest], Manifest, Settings]:

@@ -76,12 +76,6 @@ def read_type_paths(paths: Iterable[str]) -> TypeFiles:
         raise Invalid(error.fault.text, OPTION) from None
 
 
-def read_type_input(text: str = "", uploads: Iterable[Source] = ()) -> TypeFiles | None:
-    """Read the text and the files of a request, or return None if it has neither. Raises `Invalid`."""
-    files = receive_type_input(text, uploads)
-    return files and files.read()
-
-
 def receive_type_input(text: str = "", uploads: Iterable[Source] = ()) -> TypeFiles | None:
     """Like `read_type_input`, but leave more than `_READ_AT_ONCE_BYTES` unread, for a job to parse."""
     sources = [*([Source("text", content=text.encode(errors="replace"))] if text.strip() else []), *uploads]

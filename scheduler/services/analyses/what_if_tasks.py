@@ -89,12 +89,6 @@ def _run_in_thread() -> None:
         connections.close_all()
 
 
-def run_waiting_tasks(job_id: int) -> None:
-    waiting = WhatIfTask.objects.filter(job_id=job_id, state=WAITING, job__state__in=UNFINISHED)
-    while (task_id := waiting.values_list("pk", flat=True).first()) is not None:
-        run_task(task_id)
-
-
 def count_queued() -> int:
     try:
         return int(client().llen(QUEUE))
@@ -172,12 +166,6 @@ def _choose_job() -> int | None:
     }
     ranks = [(turns[user], last_turn or _NEVER, job_id) for job_id, user, last_turn in jobs]
     return min(ranks)[-1] if ranks else None
-
-
-def run_task(task_id: int) -> None:
-    """Claim and run a what-if task, unless it is already claimed. A job's last task also combines the results."""
-    if _claim_task(task_id):
-        _run_claimed_task(task_id)
 
 
 def _claim_task(task_id: int) -> bool:

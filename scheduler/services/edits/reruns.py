@@ -1,7 +1,6 @@
 """Makes an edit in the past. The cluster continues from there, and the later edits play again at their times."""
 
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable
 from functools import partial
 
 from django.db import transaction
@@ -65,16 +64,6 @@ def edit_at(
             end = write(cluster_id, partial(_plan_steps, steps), actor, is_step=True).last_seq
             _mark_rerun(cluster_id, store.EventRange(start, events[-1].seq), end, head)
         return Committed(start + 1, events[-1].seq, events)
-
-
-@contextmanager
-def visit_past(cluster_id: int, seq: int) -> Iterator[None]:
-    """Within the block, this thread finds the cluster and its tables as `edit_at` would. Nothing is stored."""
-    check_writable(cluster_id)
-    with hold_deletions():
-        _rewind(cluster_id, seq, Cluster.objects.lock().get(pk=cluster_id).seq, "")
-        yield
-        transaction.set_rollback(True)
 
 
 def plan_later_edits(edit: Edit, state: Simulation) -> list[Event]:

@@ -12,7 +12,7 @@ from scheduler.engine.state.policies import check_creation
 from scheduler.engine.values.quantity import compare
 from scheduler.manifests.admit import Admission
 from scheduler.manifests.limits import check_copies
-from scheduler.services.resources.objects import manifest_of, objects_change
+from scheduler.services.resources.objects import manifest_of
 from scheduler.services.writing.commit import Committed, write
 
 MAX_CLONES = 500
@@ -60,46 +60,6 @@ def new_names(name: str, copies: int, taken: set[str]) -> list[str]:
         if one not in taken:
             found.append(one)
     return found
-
-
-def node_edit(
-    cluster_id: int,
-    name: str,
-    labels: dict[str, str],
-    taints: list[dict[str, str]],
-    actor: str = "",
-    *,
-    allocatable: dict[str, str] | None = None,
-) -> Committed:
-    """Replace a node's labels, taints and, unless None, allocatable resources.
-
-    A quantity whose text is unchanged keeps its stored value and type. Raises `Refused`, `Invalid`.
-    """
-
-    def edit(manifest: dict[str, Any]) -> dict[str, Any]:
-        metadata = {**manifest["metadata"], "labels": labels}
-        spec = {field: value for field, value in (manifest.get("spec") or {}).items() if field != "taints"}
-        stored = (manifest.get("spec") or {}).get("taints") or []
-        if taints:
-            spec["taints"] = [_keep_time_added(taint, stored) for taint in taints]
-        made = {**manifest, "metadata": metadata, "spec": spec}
-        return made if allocatable is None else _with_allocatable(made, allocatable)
-
-    return objects_change(cluster_id, [("Node", "", name)], edit, actor)
-
-
-def _keep_time_added(taint: dict[str, str], stored: list[dict[str, str]]) -> dict[str, str]:
-    for old in stored:
-        if {field: value for field, value in old.items() if field != "timeAdded"} == taint:
-            return old
-    return taint
-
-
-def _with_allocatable(manifest: dict[str, Any], allocatable: dict[str, str]) -> dict[str, Any]:
-    status = manifest.get("status") or {}
-    before = status.get("allocatable") or {}
-    quantities = {name: before[name] if str(before.get(name)) == text else text for name, text in allocatable.items()}
-    return {**manifest, "status": {**status, "allocatable": quantities}} if quantities != before else manifest
 
 
 def describe_over_capacity(manifest: dict[str, Any]) -> str:

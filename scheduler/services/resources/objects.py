@@ -109,18 +109,6 @@ def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any],
         raise Invalid(error)
 
 
-def object_create(cluster_id: int, manifest: dict[str, Any], actor: str = "") -> Committed:
-    """Create one object. Raises `Invalid` if the manifest is invalid or the object already exists."""
-
-    def decide(simulation: Simulation) -> list[Happened]:
-        kind, admitted = Admission(simulation).create(manifest)
-        _check_policies(simulation, kind, manifest, admitted)
-        keys = (key_of(kind, admitted),) if needs_initializing(manifest) else ()
-        return simulation.handle(CreateObject(kind, admitted)) + simulation.handle(InitializeObjects(keys))
-
-    return write(cluster_id, decide, actor=actor)
-
-
 def object_replace(cluster_id: int, manifest: dict[str, Any], expected: dict[str, Any], actor: str = "") -> Committed:
     """Replace an object if its stored manifest still equals `expected`, or else raise `ObjectModified`.
 
@@ -182,13 +170,6 @@ def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:
     if manifest is None:
         raise Refused(f"{key[0]} {format_name(key)} not found.")
     return manifest
-
-
-def object_delete(
-    cluster_id: int, kind: str, namespace: str, name: str, actor: str = "", *, grace_period_seconds: int = 0
-) -> Committed:
-    """Delete one object, as `objects_delete` does. Raises `Refused` if it does not exist."""
-    return objects_delete(cluster_id, [(kind, namespace, name)], actor, grace_period_seconds=grace_period_seconds)
 
 
 def objects_delete(

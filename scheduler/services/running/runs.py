@@ -39,11 +39,6 @@ def run_start(
     return understood
 
 
-def run_to_end(cluster_id: int) -> None:
-    """Ask the runner to run at once until nothing is left to step. The speed of later runs stays as it is."""
-    run_start(cluster_id, until=stopping.DONE, steps_per_second=0)
-
-
 def run_live(cluster_id: int) -> None:
     """Call this after a write to run until nothing is left to step, unless a run is under way.
 

@@ -15,7 +15,7 @@ from scheduler.engine.commands import AddObject, Command, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import strip_markup
-from scheduler.engine.framework.fixes.change import Clone, Delete, Fix
+from scheduler.engine.framework.fixes.change import Clone, Delete
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -35,7 +35,6 @@ from scheduler.fixes.search import Search, Tried
 from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
 from scheduler.services.edits.purposes import Purpose, Target
-from scheduler.services.loading.branch import BranchEdit, cluster_branch
 from scheduler.services.resources.pods import get_pod_key
 from scheduler.services.trials.tries import Outdated, TriedChange
 from scheduler.services.writing.past import load_settled_state
@@ -44,7 +43,6 @@ from scheduler.store.visibility import reveal_values, select_visible
 from scheduler.what_if.comparison import compare_with_settled
 from scheduler.what_if.result import Result
 
-TITLE_LENGTH = 120
 _OUTDATED = "This fix no longer applies."
 _EDIT_TITLE_LENGTH = 80
 
@@ -106,26 +104,6 @@ def _make_remedy(remedy: Remedy, state: Simulation, load_facts: LoadFacts) -> li
     return events
 
 
-def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "", *, named: bool = False) -> Cluster:
-    """Create a branch at event `seq` and apply a suggested fix to it, leaving the pod or its replacement pending.
-
-    With `named`, the branch is named after the fix. Raises `Refused` (also if the fix does not apply to that state),
-    `Invalid`, `Cluster.DoesNotExist`.
-    """
-    with store.reading(cluster_id, seq) as simulation:
-        fix = find_fix(simulation, pod, fix_id)
-    return branch_with_remedy(cluster_id, seq, Remedy(fix.title, fix=fix, pod=pod), actor, named=named)
-
-
-def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "", *, named: bool = True) -> Cluster:
-    """Create a branch at event `seq` and apply the remedy's fix or edits to it. Raises `Refused` or `Invalid`."""
-    with reveal_values(), store.reading(cluster_id, seq) as simulation:
-        plan = plan_fix(simulation, remedy.pod, remedy.fix.edits, simulation) if remedy.fix else None
-    title = strip_markup(remedy.title)[:TITLE_LENGTH]
-    edit = BranchEdit(lambda state: _apply_remedy(state, remedy, plan), title, title)
-    return cluster_branch(cluster_id, seq, actor=actor, change=title if named else "", edit=edit)
-
-
 def simulate_remedy(cluster_id: int, seq: int, remedy: Remedy) -> Result:
     """Run the remedy on a fork of the state at event `seq`, and return what it changes. Raises `PodiumError`."""
     before = select_visible(load_settled_state(cluster_id, seq))
@@ -167,13 +145,6 @@ def build_placement_remedy(state: Simulation, tried: Tried) -> Remedy:
     if len(deletions) == len(steps):
         return replace(remedy, workload=workload, edits=deletions)
     return replace(remedy, workload=workload, fix=tried.fix, pod="/".join(pod[1:]))
-
-
-def find_fix(simulation: Simulation, pod: str, fix_id: str) -> Fix:
-    """Return the pod's candidate fix with this id. Raises `Refused` if there is none."""
-    if (fix := Search(simulation, pod).fix(fix_id)) is not None:
-        return fix
-    raise Refused(_OUTDATED)
 
 
 def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None, *, is_stored: bool = True) -> list[Happened]:

@@ -73,12 +73,6 @@ def describe_rows(table: Table, rows: Sequence[Row], tense: Tense) -> str:
     return _describe_moves(table, rows, event_tense)
 
 
-def find_subject(rows: Sequence[Row]) -> ObjectKey:
-    """Return the workload or bare pod that the clause of a group is about."""
-    preemptors = (preemption.preemptor for row in rows for preemption in row.preemptions)
-    return next((life.owner for life in preemptors if life), rows[0].owner)
-
-
 def describe_covers(table: Table, tense: Tense) -> str:
     """Return the clause about what the first new or changed policies cover, or ""."""
     return "; ".join(cover.format_clause(tense) for cover in table.covers[:_MAX_COVERS])

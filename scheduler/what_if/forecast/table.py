@@ -91,14 +91,6 @@ class Row:
     keeps_losing_pods: bool = False  # whether the run ends with pods of it that are evicted over and over
 
     @property
-    def ready_without(self) -> str:
-        return self.without.figure if self.without else ""
-
-    @property
-    def ready_with(self) -> str:
-        return self.edited.figure if self.edited else ""
-
-    @property
     def pending(self) -> int:
         return len(self.edited.pending) if self.edited else 0
 

@@ -30,7 +30,7 @@ def ann(db):
 def create_exercise(name="lab"):
     cluster, pod = a_cluster(1, 0, 0, name), build_pod("web")
     pod["spec"]["containers"][0]["args"] = [CANARY]
-    services.object_create(cluster.pk, pod)
+    services.objects_apply(cluster.pk, [pod])
     return cluster
 
 

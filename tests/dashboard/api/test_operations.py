@@ -12,13 +12,13 @@ from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.models import Cluster, Event, KubeObject, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services.accounts.restrictions import restrict_cluster
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.loading import import_jobs
 from tests.dashboard.imports.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.playing import is_keyed
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.sensitive import CANARY, build_pod
 
 OBJECTS = "/clusters/demo/objects"

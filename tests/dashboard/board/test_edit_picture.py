@@ -3,17 +3,17 @@
 from collections import Counter
 
 import pytest
+from scheduler.compat.harm_at_end import load_groups_at_end
 
 from scheduler import services
-from scheduler.compat.harm_at_end import load_groups_at_end
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.analyses import what_if_tasks
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, import_production
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame, fetch_timeline
 from tests.dashboard.board.picture.drawing import read_picture
 from tests.dashboard.board.status.status_line import read_sentence
 from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 
 pytestmark = pytest.mark.django_db
 
@@ -23,7 +23,7 @@ pytestmark = pytest.mark.django_db
 @pytest.mark.parametrize(("nodes", "layout"), [(12, "rows"), (25, "picture")])
 def test_the_last_headline_is_about_the_cycle_of_a_bare_pod(tmp_path, admin_client, nodes, layout):
     cluster = import_objects(tmp_path, [a_node(f"n{number}") for number in range(nodes)])
-    services.object_create(cluster.pk, a_pod("solo"))
+    services.objects_apply(cluster.pk, [a_pod("solo")])
     finish_run(cluster)
     frame = fetch_frame(admin_client, "test")
     assert frame["stage"]["layout"] == layout
@@ -49,7 +49,7 @@ def test_an_outage_has_the_same_lost_nodes_and_names_its_harm_before_and_after_r
     question = {"kind": "outage", "selector": "topology.kubernetes.io/zone=us-east-1a"}
     admin_client.post(f"{base}what-if/start/", question)
     job = WhatIfJob.objects.get()
-    what_if_tasks.run_waiting_tasks(job.pk)
+    run_waiting_tasks(job.pk)
     assert "7 workloads would lack a pod" in admin_client.get(f"{base}what-if/{job.pk}/").text
     admin_client.post(f"{base}what-if/{job.pk}/try/")
     cluster.refresh_from_db()

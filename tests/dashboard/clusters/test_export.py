@@ -14,7 +14,7 @@ from dashboard.clusters.views.export import TABLES
 from dashboard.common import downloads as download
 from dashboard.common.downloads import write_csv
 from scheduler.manifests.export import cluster_objects
-from scheduler.services import cycle_step, object_delete, objects_apply
+from scheduler.services import cycle_step, objects_apply, objects_delete
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -66,7 +66,7 @@ def test_an_export_of_the_past_is_what_an_export_was_then():
     then = cluster.seq
     files = ("objects.json", "objects.yaml", "trace.json", "events.jsonl")
     before = {name: browser.get(f"/c/demo/{name}").getvalue() for name in files}
-    object_delete(cluster.pk, "Pod", "default", "web-0")
+    objects_delete(cluster.pk, [("Pod", "default", "web-0")])
     objects_apply(cluster.pk, [a_node("node-9"), a_node("node-0", cpu="32")])
     cycle_step(cluster.pk)
     for name in files:

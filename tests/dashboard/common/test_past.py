@@ -6,7 +6,7 @@ from django.test import Client
 from dashboard.clusters.forms import KIND
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.selectors.past import as_of, rows_of
-from scheduler.services import cycle_step, object_delete, objects_apply, profile_change
+from scheduler.services import cycle_step, objects_apply, objects_delete, profile_change
 from tests.scheduler.builders import a_cluster, a_node
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -20,7 +20,7 @@ def lived():
     cluster.refresh_from_db()
     then = cluster.seq
     cycle_step(cluster.pk)
-    object_delete(cluster.pk, "Pod", "default", "web-0")
+    objects_delete(cluster.pk, [("Pod", "default", "web-0")])
     objects_apply(cluster.pk, [a_node("node-9"), a_node("node-0", cpu="32")])
     profile_change(cluster.pk, {**KIND, "podMaxBackoffSeconds": 33})
     cluster.refresh_from_db()
@@ -69,7 +69,7 @@ def test_rows_of_the_past_are_those_that_the_tables_held_then():
     stored = {model: plain(model.objects.filter(cluster=cluster).order_by("name")) for model in (Node, Pod)}
     at = cluster.seq
     cycle_step(cluster.pk)
-    object_delete(cluster.pk, "Node", "", "node-1")
+    objects_delete(cluster.pk, [("Node", "", "node-1")])
     cluster.refresh_from_db()
     for model in (Node, Pod):
         assert plain(rows_of(model, as_of(cluster, at)).order_by("name")) == stored[model]

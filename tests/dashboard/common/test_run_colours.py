@@ -88,12 +88,12 @@ def test_of_more_workloads_only_those_that_wait_or_change_get_a_colour():
     services.objects_apply(cluster.pk, [a_pod("late")])
     begin_change(cluster)
     assert read_colours(cluster) == {"late": 1}
-    services.object_delete(cluster.pk, "Pod", "default", "run-0")
+    services.objects_delete(cluster.pk, [("Pod", "default", "run-0")])
     patch(cluster, ("Deployment", "default", "a"), {"metadata": {"labels": {"team": "x"}}})
     assert read_colours(cluster) == {"late": 1}
     patch(cluster, ("Deployment", "default", "b"), {"spec": {"replicas": 0}})
     pod = next(pod for pod in store.state_at(cluster.pk).pods.values() if pod.name.startswith("c-"))
-    services.object_delete(cluster.pk, "Pod", "default", pod.name, grace_period_seconds=30)
+    services.objects_delete(cluster.pk, [("Pod", "default", pod.name)], grace_period_seconds=30)
     services.objects_apply(cluster.pk, [build_workload("new", 0)])
     assert read_colours(cluster) == {"late": 1, "b": 2, "c": 3, "new": 4}
 
@@ -242,7 +242,7 @@ def act_at_random(random, cluster):
     node, name = random.choice([node.name for node in state.objects("Node")]), random.choice("abcdefgh")
     actions = [
         lambda: services.objects_apply(cluster.pk, [build_workload(name, random.randrange(3), "100m")]),
-        lambda: services.object_delete(cluster.pk, "Deployment", "default", name),
+        lambda: services.objects_delete(cluster.pk, [("Deployment", "default", name)]),
         lambda: services.objects_apply(cluster.pk, [build_united(*random.sample("stuvw", 2))]),
         lambda: services.objects_apply(cluster.pk, [a_node(random.choice(AWKWARD_NAMES))]),
         lambda: services.node_clone(cluster.pk, node, 1),

@@ -9,12 +9,12 @@ from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.selectors.problems import get_audit
 from scheduler.services.analyses import what_if
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.loading.imports import cluster_import
 from scheduler.what_if.question import Question
 from tests.dashboard.what_if.pages import read_heading
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.management.builders import REAL
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.manifests import ZONE, budget, deployment, running, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -3,12 +3,12 @@
 import json
 
 import pytest
-
-from dashboard.board.presenters import state as building
 from dashboard.compat import board_state as old_board
 from dashboard.compat.board_schemas import UpdateMessage
 from dashboard.compat.board_state import board_state
 from dashboard.compat.delta import encode_update
+
+from dashboard.board.presenters import state as building
 from scheduler import services
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -61,7 +61,7 @@ CHANGES = {
     ),
     "a phase": lambda cluster: [services.cycle_step_phase(cluster.pk) for _ in range(4)],
     "a new node": lambda cluster: services.objects_apply(cluster.pk, [a_node("node-9", zone="zone-7")]),
-    "a deleted node": lambda cluster: services.object_delete(cluster.pk, "Node", "", "node-1"),
+    "a deleted node": lambda cluster: services.objects_delete(cluster.pk, [("Node", "", "node-1")]),
     "a cordon": cordon,
     "time": lambda cluster: services.clock_advance(cluster.pk, cluster.now_us + 90_000_000),
 }

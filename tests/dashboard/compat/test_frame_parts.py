@@ -37,7 +37,7 @@ def test_the_stage_has_its_cards_and_its_differences(admin_client):
 def test_of_many_bare_pods_only_the_new_ones_get_cards(admin_client):
     cluster = create_cluster(a_node("a"), *(a_pod(f"old-{number}", nodeName="a", priority=1) for number in range(7)))
     assert fetch_whole(admin_client)["stage"]["workloads"] == []
-    services.object_create(cluster.pk, a_pod("new", nodeSelector={"disk": "hdd"}))
+    services.objects_apply(cluster.pk, [a_pod("new", nodeSelector={"disk": "hdd"})])
     stage = fetch_whole(admin_client)["stage"]
     assert ([card["rules"] for card in stage["workloads"]], stage["bare_pods"]) == (["Pod · requires disk=hdd"], 8)
 

@@ -121,7 +121,7 @@ def test_the_nodes_have_their_free_room_and_terminating_pods(browser):
     closed = a_node("closed", "64", "64Gi") | {"spec": {"unschedulable": True}}
     cluster = services.cluster_create("demo", [*nodes, closed, a_pod("web", "1", "1Gi", nodeName="both")])
     assert "4 cpu, 8Gi free" in browser.get("/c/demo/bricks.json").text
-    services.object_delete(cluster.pk, "Pod", "default", "web", grace_period_seconds=30)
+    services.objects_delete(cluster.pk, [("Pod", "default", "web")], grace_period_seconds=30)
     view = browser.get("/c/demo/state.json").json()["map"]
     assert view["largest_free"] == {"cpu": "4", "memory": "8Gi", "node": "both", "exact": "4 cpu and 8Gi memory"}
     assert view["groups"][0]["tiles"][0]["terminating"] == 1

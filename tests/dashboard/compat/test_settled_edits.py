@@ -2,11 +2,11 @@
 
 # ruff: noqa: F811
 import pytest
-from django.contrib.auth.models import User
-
 from dashboard.compat import settling
-from scheduler import services, store
+from django.contrib.auth.models import User
 from scheduler.compat import settled_edits
+
+from scheduler import services, store
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.export import cluster_objects
@@ -74,7 +74,7 @@ def test_an_unrelated_edit_does_not_fix_what_the_simulation_lacks_the_cause_of(t
     objects, _, code, _ = CASES[case]
     cluster = import_objects(tmp_path, objects)
     for name in ("first", "second"):
-        settle(cluster, services.object_create(cluster.pk, a_node(name)))
+        settle(cluster, services.objects_apply(cluster.pk, [a_node(name)]))
     assert code in [finding.cause.code for finding in get_audit(cluster).findings]
     state = store.state_at(cluster.pk)
     state.validate()
@@ -93,7 +93,7 @@ def test_a_reported_refusal_ends_when_an_edit_removes_its_cause(tmp_path):
     refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
     cluster = import_objects(tmp_path, [a_node("a"), quota, refused])
     assert "web" in list_findings(cluster)
-    settle(cluster, services.object_delete(cluster.pk, "ResourceQuota", "default", "q"))
+    settle(cluster, services.objects_delete(cluster.pk, [("ResourceQuota", "default", "q")]))
     assert list_findings(cluster) == {}
 
 
@@ -143,11 +143,12 @@ def test_a_reader_can_neither_run_nor_cancel(cluster, browser):
 
 def test_an_outcome_says_what_has_happened(cluster):
     assert (
-        settle(cluster, services.object_create(cluster.pk, a_node("c", cpu="8"))).text == "1 Pending pod is scheduled."
+        settle(cluster, services.objects_apply(cluster.pk, [a_node("c", cpu="8")])).text
+        == "1 Pending pod is scheduled."
     )
     settle(cluster, workloads_scale(cluster.pk, [WEB], 2))
-    assert settle(cluster, services.object_delete(cluster.pk, *WEB)).heading == "2 pods are deleted."
-    services.object_create(cluster.pk, a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"}))
+    assert settle(cluster, services.objects_delete(cluster.pk, [WEB])).heading == "2 pods are deleted."
+    services.objects_apply(cluster.pk, [a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"})])
     outcome = settle(cluster, services.node_delete(cluster.pk, "a"))
     assert (outcome.verdict, outcome.heading) == ("fails", "`default/pinned` does not run.")
 
@@ -155,10 +156,10 @@ def test_an_outcome_says_what_has_happened(cluster):
 @pytest.mark.slow
 def test_a_blocked_drain_is_a_warning_that_outlasts_the_list_of_edits(cluster, browser, monkeypatch):
     monkeypatch.setattr("scheduler.selectors.edits._LISTED", 1)
-    services.object_create(cluster.pk, budget("web", minAvailable=4))
+    services.objects_apply(cluster.pk, [budget("web", minAvailable=4)])
     settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
     outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == ("fails", 2)
-    settle(cluster, services.object_create(cluster.pk, a_node("c")))
+    settle(cluster, services.objects_apply(cluster.pk, [a_node("c")]))
     assert [edit.number for edit in read_log(cluster).warned] == [3]
     assert "After edit 3" in browser.get("/c/test/problems/").text

@@ -1,9 +1,9 @@
 """A settled edit stops pods at once and stores its verdict, which Compare repeats."""
 
 import pytest
+from scheduler.compat.settled_edits import request_run, settle_edit
 
 from scheduler import services, store
-from scheduler.compat.settled_edits import request_run, settle_edit
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.settings import Settings
 from scheduler.models.edit import Edit
@@ -23,7 +23,7 @@ def test_a_known_change_gets_the_right_verdict(name, tmp_path, admin_client):
     cluster = import_objects(tmp_path, case.objects)
     settle_edit(cluster.pk, request_run(cluster.pk))
     if case.action == "delete":
-        committed = services.object_delete(cluster.pk, *identify_manifest(case.manifest))
+        committed = services.objects_delete(cluster.pk, [identify_manifest(case.manifest)])
     else:
         committed = services.objects_apply(cluster.pk, [case.manifest])
     settle_edit(cluster.pk, committed.last_seq)
@@ -46,7 +46,7 @@ def test_the_run_of_an_edit_stops_pods_at_once_and_keeps_the_setting(capsys, fie
         "c", [a_node("n1"), a_deployment()], start_us=START_US, settings=Settings(controllers=True)
     )
     run(capsys, "run", "c", "--until", "settled")
-    services.object_create(cluster.pk, a_node("n2"))
+    services.objects_apply(cluster.pk, [a_node("n2")])
     began_us = store.state_at(cluster.pk).now_us
     settle_edit(cluster.pk, patch(cluster, ("Node", "", "n1"), fields).last_seq)
     state = store.state_at(cluster.pk)

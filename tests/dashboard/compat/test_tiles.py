@@ -1,9 +1,9 @@
 """Tiles are kept from one picture to the next; what is kept must equal what is made afresh."""
 
 import pytest
-
 from dashboard.compat import tiles as tile_rows
 from dashboard.compat.cluster_view import build_cluster_view
+
 from dashboard.cycles.presenters import rows as node_rows
 from dashboard.cycles.presenters.filters import Marks
 from scheduler import services, store
@@ -23,7 +23,7 @@ CHANGES = {
     "a cordoned node": lambda pk: services.objects_apply(pk, [cordoned("node-0", "zone-0")]),
     "a node in another zone": lambda pk: services.objects_apply(pk, [a_node("node-0", zone="zone-9")]),
     "a node that came": lambda pk: services.objects_apply(pk, [a_node("other-1", zone="zone-0")]),
-    "a node that went": lambda pk: services.object_delete(pk, "Node", "", "node-1"),
+    "a node that went": lambda pk: services.objects_delete(pk, [("Node", "", "node-1")]),
 }
 WORDS = [Marks(), Marks({"node-0": "", "node-1": "taint"}, "node-0"), Marks({"node-0": ""}, "", frozenset({"node-0"}))]
 

@@ -1,14 +1,14 @@
 """The timeline tells of scenarios and controllers, in words."""
 
 import pytest
-
-from dashboard.clusters.schemas import Mark
 from dashboard.compat.board_state import board_state
 from dashboard.compat.timeline_marks import list_marks
+
+from dashboard.clusters.schemas import Mark
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event
-from scheduler.services import clock_advance, cycle_step, object_create, scenario_cancel, scenario_load
+from scheduler.services import clock_advance, cycle_step, objects_apply, scenario_cancel, scenario_load
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.mirror.feed import Feed
@@ -79,7 +79,7 @@ def test_a_scenario_has_marks_from_its_plan_to_its_end():
 
 def test_controllers_have_marks_where_they_act():
     cluster = a_cluster(pods=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, DEPLOYMENT)
+    objects_apply(cluster.pk, [DEPLOYMENT])
     for _ in range(5):
         clock_advance(cluster.pk, None)
     acted = titles(cluster, "controller")
@@ -93,7 +93,7 @@ def test_a_warning_of_a_controller_has_a_mark_with_its_text():
     cluster = a_cluster(pods=0, settings=Settings(controllers=True))
     template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "main", "image": "a"}]}}
     template["spec"]["priorityClassName"] = "nobody"
-    object_create(cluster.pk, DEPLOYMENT | {"spec": DEPLOYMENT["spec"] | {"template": template}})
+    objects_apply(cluster.pk, [DEPLOYMENT | {"spec": DEPLOYMENT["spec"] | {"template": template}}])
     for _ in range(5):
         clock_advance(cluster.pk, None)
     (first, *_) = titles(cluster, "error")

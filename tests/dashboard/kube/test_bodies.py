@@ -9,7 +9,7 @@ import pytest
 from dashboard.kube.bodies import _MAX_BODY_BYTES, _MAX_DEPTH
 from dashboard.kube.errors import StatusError
 from dashboard.kube.protobuf import decode_protobuf
-from scheduler.services.resources.objects import object_create
+from scheduler.services.resources.objects import objects_apply
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
 from tests.dashboard.roles import create_user
 
@@ -117,7 +117,7 @@ def test_a_large_object_cannot_be_created_but_a_stored_one_can_be_changed(kube):
     large = build_deployment("web", env=[{"name": name, "value": "a" * (1 << 20)} for name in "AB"])
     assert kube.send("POST", DEPLOYMENTS, large).status_code == 413
     large["spec"]["template"]["spec"]["containers"][0]["args"] = ["a" * (2 << 20)]
-    object_create(kube.cluster.pk, large)
+    objects_apply(kube.cluster.pk, [large])
     scaling = [{"op": "replace", "path": "/spec/replicas", "value": 1}]
     assert kube.patch(f"{DEPLOYMENTS}/web", scaling, "json").status_code == 200
 

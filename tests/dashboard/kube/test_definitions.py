@@ -13,7 +13,7 @@ from scheduler.models import KubeObject
 from scheduler.models.edit import Edit
 from scheduler.services.edits.undo import undo, undo_to
 from scheduler.services.loading.branch import cluster_branch
-from scheduler.services.resources.objects import object_delete, objects_apply
+from scheduler.services.resources.objects import objects_apply, objects_delete
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, require_success
 from tests.dashboard.kube.watches import Watch, run_watching, summarize, switch_controllers
 from tests.dashboard.roles import create_user
@@ -171,7 +171,7 @@ def test_what_custom_objects_own_goes_with_their_definition(kube, cluster):
     kube.create(DEFINITIONS, build_definition())
     backup = kube.create(BACKUPS, own(build("nightly"), kube.create(DEPLOYMENTS, build_deployment("operator"))))
     kube.create(DEPLOYMENTS, own(build_deployment("agent"), backup))
-    object_delete(cluster.pk, "CustomResourceDefinition", "", "backups.example.com")
+    objects_delete(cluster.pk, [("CustomResourceDefinition", "", "backups.example.com")])
     assert list_names(kube, DEPLOYMENTS) == ["operator"]
     assert not Edit.objects.latest("first_seq").is_inert
 

@@ -13,7 +13,7 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state import uids
 from scheduler.manifests.scenario import read_scenario
 from scheduler.services.edits.undo import undo
-from scheduler.services.resources.objects import manifest_of, object_create, object_delete
+from scheduler.services.resources.objects import manifest_of, objects_apply, objects_delete
 from scheduler.services.resources.pods import pods_requeue
 from scheduler.services.running.clock import clock_advance
 from scheduler.services.running.scenarios import scenario_load
@@ -69,11 +69,11 @@ def test_an_undone_deletion_brings_back_the_same_object(kube):
 @pytest.mark.slow
 def test_the_services_and_a_scenario_give_new_uids(kube):
     cluster_id, pod, uids = kube.cluster.pk, build_pod("a"), []
-    object_create(cluster_id, pod)
+    objects_apply(cluster_id, [pod])
     uids += list_uids(kube, PODS)
     pasted = manifest_of(cluster_id, ("Pod", "default", "a"))
-    object_delete(cluster_id, "Pod", "default", "a")
-    object_create(cluster_id, pasted)
+    objects_delete(cluster_id, [("Pod", "default", "a")])
+    objects_apply(cluster_id, [pasted])
     uids += list_uids(kube, PODS)
     kube.run()
     pods_requeue(cluster_id, ["default/a"])
@@ -161,6 +161,6 @@ def test_only_the_latest_deleted_uids_are_remembered(monkeypatch):
     monkeypatch.setattr(uids, "_KEPT_UIDS", 2)
     kube = connect()
     for name in "abcde":
-        object_create(kube.cluster.pk, a_pod(name))
-        object_delete(kube.cluster.pk, "Pod", "default", name)
+        objects_apply(kube.cluster.pk, [a_pod(name)])
+        objects_delete(kube.cluster.pk, [("Pod", "default", name)])
     assert list(store.state_at(kube.cluster.pk).retired_uids) == ["uid-default-d", "uid-default-e"]

@@ -135,7 +135,7 @@ class Player:
 
     def edit_past(self):
         def add_pod():
-            services.object_create(self.cluster_id, build_pod(f"past-{len(self.seqs)}", labels={"app": "web"}))
+            services.objects_apply(self.cluster_id, [build_pod(f"past-{len(self.seqs)}", labels={"app": "web"})])
 
         with suppress(Invalid):  # by a quota
             edit_at(self.cluster_id, self.chance.choice(self.seqs[-8:]), self.read_seq(), add_pod)

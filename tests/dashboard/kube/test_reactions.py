@@ -3,10 +3,10 @@
 import pytest
 
 from scheduler.models.edit import Edit
-from scheduler.services import object_create
+from scheduler.services import objects_apply
 from scheduler.services.edits.edit_wording import describe_edit
 from scheduler.services.edits.reruns import edit_at
-from scheduler.services.resources.objects import object_delete
+from scheduler.services.resources.objects import objects_delete
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster
@@ -37,7 +37,7 @@ def start_claim_user(kube):
 
 def test_a_deletion_without_a_grace_period_removes_a_claim_at_once(kube):
     start_claim_user(kube)
-    object_delete(kube.cluster.pk, "PersistentVolumeClaim", "default", "data")
+    objects_delete(kube.cluster.pk, [("PersistentVolumeClaim", "default", "data")])
     assert read_statuses(kube) == ["Released"]
 
 
@@ -165,7 +165,7 @@ def test_orphaning_makes_no_generation_and_is_repeated_after_an_edit_in_the_past
     assert list_generations(kube, "replicasets") == [(1, 1)]
     cluster.refresh_from_db()
     assert describe_edit(cluster, Edit.objects.latest("first_seq")).title == "Delete: default/web"
-    edit_at(cluster.pk, before, cluster.seq, lambda: object_create(cluster.pk, build_pod("other")), "")
+    edit_at(cluster.pk, before, cluster.seq, lambda: objects_apply(cluster.pk, [build_pod("other")]), "")
     kube.run()
     assert kube.get(DEPLOYMENTS)["items"] == []
     assert list_generations(kube, "replicasets") == [(1, 1)]

@@ -54,13 +54,13 @@ def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
     first = read_seq(kube)
 
     def add_in_the_past():
-        edit_at(cluster_id, first, read_seq(kube), lambda: services.object_create(cluster_id, build_pod("c")), "")
+        edit_at(cluster_id, first, read_seq(kube), lambda: services.objects_apply(cluster_id, [build_pod("c")]), "")
 
     batches = watch(
         kube,
         PODS,
         "",
-        lambda: services.object_create(cluster_id, build_pod("b")),
+        lambda: services.objects_apply(cluster_id, [build_pod("b")]),
         lambda: cluster_reset(cluster_id, first),
         kube.run,
         add_in_the_past,
@@ -93,8 +93,8 @@ def test_an_object_that_is_made_again_is_deleted_and_added(kube):
     kube.create(CONFIG_MAPS, {"metadata": {"name": "a"}})
     first, since = read_seq(kube), mark(kube, CONFIG_MAPS)
     kube.send("DELETE", f"{CONFIG_MAPS}/a")
-    services.object_create(
-        kube.cluster.pk, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "uid": "u"}}
+    services.objects_apply(
+        kube.cluster.pk, [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "uid": "u"}}]
     )
     cluster_reset(kube.cluster.pk, first)
     (events,) = watch(kube, CONFIG_MAPS, since)
@@ -292,7 +292,7 @@ def test_a_watch_is_masked_and_ends_with_its_token(kube, headers):
 
     def revoke():
         revoke_tokens(ApiToken.objects.all())
-        services.object_create(kube.cluster.pk, build_pod("b"))
+        services.objects_apply(kube.cluster.pk, [build_pod("b")])
 
     changes = lambda: kube.create(PODS, pod), lambda: kube.send("DELETE", f"{PODS}/a"), revoke
     batches = watch(viewer, PODS, "includeObject=Object", *changes, **headers)

@@ -3,10 +3,10 @@
 import random
 
 import pytest
+from scheduler.compat.what_if_branch import start_branch
 
 from dashboard.lanes.presenters.axis import Axis
 from scheduler import services, store
-from scheduler.compat.what_if_branch import start_branch
 from scheduler.services.edits.reruns import edit_at
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.loading.retention import prune_history
@@ -75,7 +75,7 @@ def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(ad
     start, end = cluster.seq, finish(cluster).seq
     old = list_notes(admin_client, cluster)
     assert list(old) == ["report", "payments", "preview", "web", "other pods"]
-    edit_at(cluster.pk, start, end, lambda: services.object_create(cluster.pk, a_node("node-c3")))
+    edit_at(cluster.pk, start, end, lambda: services.objects_apply(cluster.pk, [a_node("node-c3")]))
     assert set(list_notes(admin_client, cluster).values()) == {"in ActiveQ"}
     assert [flag["label"] for flag in get(admin_client, cluster)["picture"]["flags"]] == ["Add: node-c3"]
     assert (list_notes(admin_client, cluster, at=end), get(admin_client, cluster, at=end)["is_undone"]) == (old, True)
@@ -162,9 +162,9 @@ def test_only_a_wait_that_would_dwarf_the_rest_is_shortened():
 
 def test_the_moment_before_each_edit_has_a_width_although_the_clock_stands_still(admin_client):
     cluster = finish(a_cluster(nodes=1, pods=0, bound=0, more=[a_pod("big", cpu="40")]))
-    services.object_create(cluster.pk, a_node("large", cpu="64"))
+    services.objects_apply(cluster.pk, [a_node("large", cpu="64")])
     assert get(admin_client, finish(cluster))["placed"] == 1
-    services.object_delete(cluster.pk, "Pod", "default", "big")
+    services.objects_delete(cluster.pk, [("Pod", "default", "big")])
     run = get(admin_client, cluster)
     assert run["placed"] == 0
     (lane,) = run["picture"]["lanes"]

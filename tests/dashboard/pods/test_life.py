@@ -38,7 +38,7 @@ def test_the_tour_names_what_woke_report_and_who_preempted_preview(browser):
 def test_pods_of_one_name_follow_each_other_with_who_acted():
     cluster = a_cluster(nodes=1, pods=0, bound=0)
     services.objects_apply(cluster.pk, [a_pod("web")], actor="mira")
-    services.object_delete(cluster.pk, "Pod", "default", "web", actor="lea")
+    services.objects_delete(cluster.pk, [("Pod", "default", "web")], actor="lea")
     services.objects_apply(cluster.pk, [a_pod("web")], actor="mira")
     cluster.refresh_from_db()
     life = load_pod_life(cluster, "default/web")

@@ -257,7 +257,7 @@ def test_room_that_is_kept_for_a_nominated_pod_is_told_as_that(browser):
     pods = [a_pod("low", cpu="4", nodeName="a", priority=1), a_pod("high", cpu="3", priority=9), a_pod("next", cpu="2")]
     one = a_cluster(nodes=0, pods=0, bound=0, name="why", more=[*nodes, *pods])
     services.cycle_step(one.pk)
-    services.object_delete(one.pk, "Pod", "default", "low")
+    services.objects_delete(one.pk, [("Pod", "default", "low")])
     services.cycle_step(one.pk)
     table = read_page(browser, pod="next").found.columns
     assert {table.names[row]: pods for row, pods in table.kept.items()} == {"a": ("default/high",)}

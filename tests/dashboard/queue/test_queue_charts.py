@@ -2,8 +2,8 @@
 
 import numpy as np
 import pytest
-
 from dashboard.compat.queue_chart import STAYS, Stay, build_queue_timeline, load_stays
+
 from dashboard.queue.presenters.chart import COLUMNS, build_queue_chart
 from scheduler import services, store
 from scheduler.engine.commands import PopPod
@@ -70,7 +70,7 @@ def test_a_long_log_is_drawn_small_and_keeps_its_peak_and_its_end(by_time):
 
 def test_a_pod_that_replaces_one_in_flight_has_a_way_of_its_own(cluster):
     services.execute(cluster.pk, PopPod())
-    services.object_delete(cluster.pk, "Pod", "default", "big")
+    services.objects_delete(cluster.pk, [("Pod", "default", "big")])
     services.objects_apply(cluster.pk, [a_pod("big") | {"metadata": {"name": "big", "uid": "another"}}])
     services.cycle_step(cluster.pk)
     cluster.refresh_from_db()

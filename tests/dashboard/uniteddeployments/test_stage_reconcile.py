@@ -3,10 +3,10 @@
 import re
 
 import pytest
+from dashboard.compat.resting_stage import load_resting_reconcile
 from django.utils.html import strip_tags
 
 from dashboard.board.stage.reconcile import load_step_reconcile
-from dashboard.compat.resting_stage import load_resting_reconcile
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
@@ -78,7 +78,7 @@ def test_masked_values_change_nothing_in_it():
 def test_a_command_rests_on_the_reconcile_of_a_later_write():
     cluster = made(replicas=2)
     run(cluster.pk, 12)
-    first_seq = services.object_create(cluster.pk, a_pod("hook")).events[0].seq
+    first_seq = services.objects_apply(cluster.pk, [a_pod("hook")]).events[0].seq
     services.take_step(cluster.pk)
     (step,) = play_edit(cluster, a_united_deployment(3, ("a", "b")))
     assert load_resting_reconcile(cluster, first_seq, cluster.seq) is None

@@ -8,7 +8,8 @@ from django.utils import timezone
 from scheduler import services
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob, WhatIfTask
-from scheduler.services.analyses import what_if, what_if_tasks
+from scheduler.services.analyses import what_if
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.manifests import deployment, running, zoned_nodes
 
 DRAIN = {"kind": "drain", "nodes": ["a1"], "seeds": 1}
@@ -39,7 +40,7 @@ def start(cluster, question=DRAIN, user=None):
 
 
 def finish(job):
-    what_if_tasks.run_waiting_tasks(job.pk)
+    run_waiting_tasks(job.pk)
     return WhatIfJob.objects.get(pk=job.pk)
 
 

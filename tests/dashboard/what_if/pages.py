@@ -4,7 +4,7 @@ import html
 import re
 
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.analyses import what_if_tasks
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 
 PAGE = "/c/shop/what-if/"
 
@@ -13,7 +13,7 @@ def answer(client, **fields):
     response = client.post(f"{PAGE}start/", fields)
     assert response.status_code == 302, response.context["given"]
     job = WhatIfJob.objects.first()
-    what_if_tasks.run_waiting_tasks(job.pk)
+    run_waiting_tasks(job.pk)
     job.refresh_from_db()
     assert job.state == "done", job.error
     return job

@@ -10,9 +10,9 @@ from django.core.management import CommandError
 from scheduler import services, store
 from scheduler.models import Cluster, Node
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.commands import run
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.arrival_inputs import HEADER
 from tests.what_if.manifests import PACKING, pod
 

@@ -7,18 +7,18 @@ import re
 import pytest
 from django.template.loader import render_to_string
 from django.utils.html import strip_tags
+from scheduler.compat.replays import open_replay
 
 from scheduler import services
-from scheduler.compat.replays import open_replay
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.what_if_page import FixRow
 from scheduler.selectors.problems import get_audit
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.loading.imports import DEMOS
 from scheduler.what_if.result import SuggestedFix, Tally
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer, read_heading
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.manifests import ZONE, deployment, node, pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

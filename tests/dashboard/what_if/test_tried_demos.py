@@ -5,16 +5,15 @@ import re
 
 import pytest
 import yaml
+from scheduler.compat.purpose_reports import report_purpose
 
 from scheduler import store
 from scheduler.analysis.workloads import summarize_workloads
-from scheduler.compat.purpose_reports import report_purpose
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.problems import get_audit
 from scheduler.services.analyses import what_if
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.edits.edit_wording import describe_edit
 from scheduler.services.edits.purposes import describe_assumptions
 from scheduler.services.edits.undo import undo_to
@@ -22,6 +21,7 @@ from scheduler.services.loading.imports import DEMOS
 from scheduler.services.trials import forecasts
 from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, list_steps
 from tests.sampling import IS_FULL
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.manifests import deployment
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -6,9 +6,9 @@ import re
 
 import pytest
 from django.contrib.auth.models import Permission
+from scheduler.compat.purpose_reports import report_purpose
 
 from scheduler import services, store
-from scheduler.compat.purpose_reports import report_purpose
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
@@ -16,7 +16,6 @@ from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.problems import get_audit
 from scheduler.services.analyses import what_if
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.edits.edit_wording import describe_edit
 from scheduler.services.edits.purposes import describe_assumptions
 from scheduler.services.edits.undo import undo
@@ -28,6 +27,7 @@ from tests.dashboard.board.frames.fetching import fetch_status
 from tests.dashboard.board.status.status_line import read_sentence
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer, read_heading
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -102,7 +102,7 @@ def test_a_replaced_pod_counts_by_its_workload(operator):
 def test_a_recreated_pod_that_would_get_a_node_anyway_is_not_said_to_wait(operator):
     cluster = create_shop(node("n1"), pod("short", "n1", cpu="3"), pod("big", cpu="3"))
     url = find_pod_fix(operator, cluster, "big", "Reduce")
-    services.object_delete(cluster.pk, "Pod", "default", "short")
+    services.objects_delete(cluster.pk, [("Pod", "default", "short")])
     operator.post(url)
     assert forecast_last(cluster).outcome.heading == "No workload would gain or lose a pod."
 
@@ -125,7 +125,7 @@ def test_a_fix_whose_objects_have_changed_is_refused_until_undo(cordoned, operat
     assert 'href="/c/shop/problems/">Ask again' in again.text
     assert Edit.objects.count() == 1
     undo(cordoned.pk)
-    services.object_create(cordoned.pk, pod("unrelated"))
+    services.objects_apply(cordoned.pk, [pod("unrelated")])
     assert operator.post(url).status_code == 302
 
 
@@ -137,7 +137,7 @@ def test_a_fix_that_does_not_exist_changes_nothing(cordoned, operator, query):
 
 def test_a_fix_in_the_past_replaces_the_run_unless_the_cluster_is_running(cordoned, operator):
     url, at = find_try_url(operator, cordoned), cordoned.seq
-    services.object_create(cordoned.pk, pod("later"))
+    services.objects_apply(cordoned.pk, [pod("later")])
     cordoned.refresh_from_db()
     Cluster.objects.update(wanted="running")
     assert operator.post(url, {"rewind": f"{at}-{cordoned.seq}"}).status_code == 409

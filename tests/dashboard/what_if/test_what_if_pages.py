@@ -6,9 +6,9 @@ from datetime import timedelta
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.utils import timezone
+from scheduler.compat.replays import open_branch
 
 from scheduler import services, store
-from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
@@ -18,6 +18,7 @@ from scheduler.services.analyses import what_if, what_if_tasks
 from scheduler.what_if.analysis import Analysis
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer
+from tests.scheduler.what_if_tasks import run_task, run_waiting_tasks
 from tests.what_if.manifests import ZONE, deployment, zoned_nodes
 
 pytestmark = pytest.mark.django_db
@@ -31,11 +32,11 @@ def start(cluster, **fields):
 def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(cluster, operator):
     job = start(cluster)
     assert what_if.get_progress(job) == {"done": 0, "total": 3, "stage": "Waiting for a worker"}
-    what_if_tasks.run_task(job.tasks.first().pk)
+    run_task(job.tasks.first().pk)
     assert operator.get(f"{PAGE}{job.pk}/progress.json").json() | {"stage": ""} == {
         "finished": False, "done": 1, "total": 7, "stage": "",
     }  # fmt: skip
-    what_if_tasks.run_waiting_tasks(job.pk)
+    run_waiting_tasks(job.pk)
     direct = Analysis(store.state_at(cluster.pk), what_if.parse_question({"kind": "outage", "each": ZONE})).answer()
     result = operator.get(f"{PAGE}{job.pk}/result.json").json()
     assert (result["verdict"], result["summary"]) == ("fails", direct.summary)
@@ -48,7 +49,7 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
 
 
 def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
-    seq = services.object_delete(cluster.pk, "Pod", "default", "bare").last_seq
+    seq = services.objects_delete(cluster.pk, [("Pod", "default", "bare")]).last_seq
     response = operator.get(f"{PAGE}compare/", {"base_event": cluster.seq}, follow=True)
     assert response.redirect_chain[0][0].endswith(f"?base=shop&base_event={cluster.seq}&event={seq}")
     assert (response.context["result"].verdict, "removes default/bare" in response.text) == ("ok", True)
@@ -109,10 +110,10 @@ def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
 def test_a_cancelled_job_runs_no_further_task(cluster, operator):
     job = start(cluster)
     first, second = job.tasks.values_list("pk", flat=True)[:2]
-    what_if_tasks.run_task(first)
+    run_task(first)
     assert log_in(create_user("vera", "viewer")).post(f"{PAGE}{job.pk}/cancel/").status_code == 403
     assert "was cancelled" in operator.post(f"{PAGE}{job.pk}/cancel/", follow=True).text
-    what_if_tasks.run_task(second)
+    run_task(second)
     assert job.tasks.get(pk=second).attempt == 0
     with pytest.raises(Refused, match="no result"):
         open_branch(what_if.get_job(cluster, job.pk))
@@ -123,10 +124,10 @@ def test_the_task_of_a_lost_worker_is_retried_but_not_for_ever(cluster, monkeypa
     monkeypatch.setattr(what_if_tasks, "alive", lambda role: False)
     job = start(cluster, each="", nodes=["a1"], seeds=1)
     job.tasks.update(state="running", attempt=attempt)
-    what_if_tasks.run_waiting_tasks(what_if.get_job(cluster, job.pk).pk)
+    run_waiting_tasks(what_if.get_job(cluster, job.pk).pk)
     assert not what_if.get_job(cluster, job.pk).is_finished
     job.tasks.update(heard=timezone.now() - timedelta(minutes=1))
-    what_if_tasks.run_waiting_tasks(what_if.get_job(cluster, job.pk).pk)
+    run_waiting_tasks(what_if.get_job(cluster, job.pk).pk)
     assert what_if.get_job(cluster, job.pk).state == state
 
 

@@ -6,13 +6,14 @@ import pytest
 from hypothesis import assume, event, given, settings
 from hypothesis import strategies as st
 
-from scheduler.conformance import cluster_of, nominated_pods
+from scheduler.conformance import nominated_pods
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Code
 from scheduler.engine.objects import Node, Pod, PodDisruptionBudget
 from scheduler.engine.plugins.default_preemption import potential_rows
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.plugins.default_preemption.dry_run import evaluate_nodes
+from tests.engine.loading import cluster_of
 from tests.engine.oracle import default_preemption as plain
 from tests.engine.oracle.drawing import clusters, pods
 from tests.engine.oracle.twins import FILTERS, PROFILE, TWINS, world_of

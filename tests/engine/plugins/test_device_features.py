@@ -17,7 +17,6 @@ from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.validation import validate
 from scheduler.engine.validation.api_versions import is_served
-from scheduler.manifests.anonymize import anonymise_input
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from tests.cluster import gated_objects
@@ -36,6 +35,7 @@ from tests.engine.device_builders import (
     a_taint_rule,
 )
 from tests.engine.plugins.device_scenarios import apply_pod, attempt, start
+from tests.manifests.anonymising import anonymise_input
 from tests.what_if.asking import ask, read
 from tests.what_if.manifests import deployment, node, pod
 

@@ -1,10 +1,10 @@
 """NodeName by examples."""
 
-from scheduler.conformance import cluster_of
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import Pod, PodSpec
 from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_cycle, a_node, a_pod, verdicts
+from tests.engine.loading import cluster_of
 
 
 def test_a_pod_that_names_its_node_goes_nowhere_else():

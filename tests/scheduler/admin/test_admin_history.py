@@ -6,7 +6,7 @@ from django.urls import reverse
 
 from scheduler.engine.errors import Refused
 from scheduler.models import Event, Node, Pod, Profile
-from scheduler.services import cluster_reset, cycle_step, object_delete, objects_apply
+from scheduler.services import cluster_reset, cycle_step, objects_apply, objects_delete
 from scheduler.services.edits.history import edit_undo, versions
 from scheduler.services.resources.objects import manifest_of
 from scheduler.services.writing.projection import differences
@@ -130,7 +130,7 @@ def test_who_may_only_look_sees_the_history_and_undoes_nothing(cluster, node, cl
 
 
 def test_an_object_that_came_again_has_both_lives_in_its_history(cluster):
-    object_delete(cluster.pk, *NODE)
+    objects_delete(cluster.pk, [NODE])
     labelled(cluster, "ann")
     assert [one.kind for one in versions(cluster.pk, NODE)] == ["ObjectAdded", "ObjectDeleted", "ObjectAdded"]
 

@@ -2,10 +2,11 @@
 
 import pytest
 
-from scheduler.conformance import run_cycle_vector, vector_cycle
+from scheduler.conformance import run_cycle_vector
 from scheduler.engine import plugins
 from scheduler.engine.explain.report import cycle_report
 from scheduler.execution import decide
+from tests.engine.loading import vector_cycle
 from tests.engine.vectors import load
 from tests.sampling import IS_FULL, keep_quick, sample_cases
 

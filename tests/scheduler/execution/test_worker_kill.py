@@ -11,7 +11,8 @@ import pytest
 from config.celery import app
 from scheduler.execution import decide, load_report
 from scheduler.execution.redis import client
-from scheduler.management.embedded import server_command, wait_for_redis
+from scheduler.management.embedded import server_command
+from scripts.support.redis_server import wait_for_redis
 from tests.scheduler.execution.fake_cycle import FakeCycle
 from tests.services import PATIENCE_SECONDS, Worker, using_redis, wait_until
 

@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from scheduler.manifests.anonymize import anonymise_input
 from scheduler.models import Cluster, Event
 from scheduler.services.running.steps import take_step
 from tests.diagnosis.objects import assigned, merge, node
 from tests.engine.workload_world import a_template, a_workload
+from tests.manifests.anonymising import anonymise_input
 from tests.scheduler.commands import run, written
 
 OWNER = {"kind": "CloneSet", "name": "web", "uid": "web", "controller": True}

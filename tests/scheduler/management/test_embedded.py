@@ -7,10 +7,11 @@ import time
 import pytest
 
 from scheduler.management import supervisor
-from scheduler.management.embedded import clear_stale_socket, find_server, probe_redis, server_command, wait_for_redis
+from scheduler.management.embedded import clear_stale_socket, find_server, probe_redis, server_command
 from scheduler.management.errors import StartError
 from scheduler.management.preflight import lock_data_directory, sign_lock, without_password
 from scheduler.management.supervisor import Child, Supervisor
+from scripts.support.redis_server import wait_for_redis
 from tests.services import wait_until
 
 

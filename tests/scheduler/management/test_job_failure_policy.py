@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from scheduler.manifests.anonymize import anonymise_input
+from tests.manifests.anonymising import anonymise_input
 from tests.scheduler.commands import run, written
 from tests.what_if import manifests as build
 from tests.what_if.asking import ask

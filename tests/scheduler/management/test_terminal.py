@@ -16,6 +16,7 @@ from scheduler.reports.tables import align_columns
 from scheduler.reports.text import Verbatim, draw_bar
 from scheduler.what_if.result import Result, SuggestedFix
 from tests.scheduler.management.screen import COLOUR, Screen
+from tests.what_if.asking import format_table
 
 WIDTH = 60
 ZONE = "topology.kubernetes.io/zone"
@@ -145,7 +146,7 @@ def test_a_what_if_starts_with_its_verdict_and_its_commands_get_their_own_lines(
     result = Result("fails", "Down.", fixes=[SuggestedFix("Scale", "low", [], [command, command])])
     lines = fit(*what_if_text.list_lines(result, on_terminal=True, verbose=True))
     assert (lines[0], lines[-2:]) == ("fails: Down.", [f"    {command} &&", f"    {command}"])
-    assert what_if_text.format_table(result, verbose=True).endswith(f"Command: {command} && {command}")
+    assert format_table(result, verbose=True).endswith(f"Command: {command} && {command}")
 
 
 def test_a_command_in_a_sentence_stays_on_one_line():

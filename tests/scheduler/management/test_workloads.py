@@ -201,8 +201,8 @@ def test_an_import_initializes_unapplied_objects_and_reports_the_rest():
 def test_new_objects_are_admitted_bound_and_undone_in_one_step():
     cluster = a_cluster(pods=0, more=[quota({"pods": "2"}), a_volume("v", "manual")])
     with pytest.raises(Invalid, match="exceeded quota"):
-        services.object_create(cluster.pk, a_pod("third"))
-    services.object_create(cluster.pk, a_claim("c", "manual"))
+        services.objects_apply(cluster.pk, [a_pod("third")])
+    services.objects_apply(cluster.pk, [a_claim("c", "manual")])
     assert KubeObject.objects.get(name="c").manifest["spec"]["volumeName"] == "v"
     services.undo(cluster.pk)
     assert not store.state_at(cluster.pk).objects("PersistentVolumeClaim")

@@ -20,7 +20,7 @@ def test_what_the_migration_writes_is_what_the_log_says_of_itself():
     services.objects_apply(cluster.pk, [a_node("large", cpu="16")])
     for _ in range(2):
         services.cycle_step(cluster.pk)
-    services.object_delete(cluster.pk, "Pod", "default", "held")
+    services.objects_delete(cluster.pk, [("Pod", "default", "held")])
     rows = Event._base_manager.order_by("pk")
     told = list(rows.values_list("kind", *COLUMNS))
     assert {"PodMoved", "PodUnqueued", "CycleStarted", "CycleFinished"} <= {kind for kind, *_ in told}

@@ -89,7 +89,7 @@ def describe_cluster(cluster):
 def test_a_pod_stops_within_a_second_and_the_board_knows_the_rate(clock):
     cluster = create_cluster(clock, a_pod("web"))
     before_us = cluster.now_us
-    services.object_delete(cluster.pk, "Pod", "default", "web", grace_period_seconds=30)
+    services.objects_delete(cluster.pk, [("Pod", "default", "web")], grace_period_seconds=30)
     run_live(cluster.pk)
     assert describe_cluster(cluster)["rate"] == 30
     assert play_live(cluster, clock) == pytest.approx(1, abs=0.2)

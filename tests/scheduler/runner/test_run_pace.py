@@ -15,7 +15,7 @@ from scheduler.runner import run
 from scheduler.runner.pace import Pace
 from scheduler.runner.slices import StopConditions, run_slice
 from scheduler.services.loading.imports import DEMOS
-from scheduler.services.running.runs import run_to_end, set_run_pace
+from scheduler.services.running.runs import set_run_pace
 from scheduler.services.writing.remaining_steps import load_snapshot_facts
 from tests.scheduler.builders import a_cluster, a_pod
 
@@ -112,7 +112,7 @@ def test_neither_an_edit_nor_a_pause_moves_the_clock(clock, redis_url):
 def test_a_pace_holds_for_one_run_and_leaves_the_speed():
     cluster = a_cluster()
     services.run_speed(cluster.pk, 10)
-    run_to_end(cluster.pk)
+    services.run_start(cluster.pk, until="done", steps_per_second=0)
     cluster.refresh_from_db()
     assert (cluster.until, cluster.speed, cluster.steps_per_second) == ("done", 10, 0)
     services.run_start(cluster.pk)

@@ -8,7 +8,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
 from scheduler.runner import Runner
-from scheduler.services import object_create, object_delete, profile_change, run_pause, run_start
+from scheduler.services import objects_apply, objects_delete, profile_change, run_pause, run_start
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import START_US, a_cluster, a_pod
 
@@ -85,7 +85,7 @@ def test_a_relative_condition_counts_from_its_wish():
 def test_what_happened_while_no_runner_was_there_counts():
     cluster = a_cluster(pods=1, more=[HUGE])
     run_start(cluster.pk, 0, "deleted:web-0")
-    object_delete(cluster.pk, "Pod", "default", "web-0")
+    objects_delete(cluster.pk, [("Pod", "default", "web-0")])
     driven(cluster)
     assert cluster.wanted_reason == "Stopped: default/web-0 was deleted."
     assert not Event.objects.filter(cluster=cluster, kind="CycleStarted").exists()
@@ -105,7 +105,7 @@ def test_a_pod_that_comes_later_is_waited_for():
     run_start(cluster.pk, 1000, "bound:late")
     runner = Runner()
     runner.turn()
-    object_create(cluster.pk, a_pod("late"))
+    objects_apply(cluster.pk, [a_pod("late")])
     for one in runner._runs.values():
         one._sleep_until = 0.0
     runner.turn()
@@ -139,13 +139,13 @@ def test_a_settled_run_waits_for_the_flush_if_a_pod_would_fit_by_now():
 def test_a_settled_run_waits_for_a_controller_that_is_due_in_minutes():
     strategy = {"scheduleStrategy": {"type": "Adaptive", "adaptive": {"rescheduleCriticalSeconds": 240}}}
     cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, a_united_deployment(3, cpu="3", topology=strategy))
+    objects_apply(cluster.pk, [a_united_deployment(3, cpu="3", topology=strategy)])
     assert ran("settled", cluster).wanted_reason.startswith("Nothing more can be scheduled now: 1 pod scheduled")
     assert 240 * SECOND_US < cluster.now_us - cluster.start_us < 1500 * SECOND_US
 
 
 def test_a_settled_run_does_not_wait_for_a_controller_that_fails_for_ever():
     cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, a_united_deployment(3, annotations={"podium.dev/fail-create": "a"}))
+    objects_apply(cluster.pk, [a_united_deployment(3, annotations={"podium.dev/fail-create": "a"})])
     assert "Next reconcile in " in ran("settled", cluster).wanted_reason
     assert cluster.now_us - cluster.start_us < 62 * SECOND_US

@@ -20,7 +20,7 @@ from scheduler.runner.pace import Pace
 from scheduler.services import (
     cycle_step_phase,
     execute,
-    object_create,
+    objects_apply,
     run_pause,
     run_start,
 )
@@ -76,7 +76,7 @@ def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(run
 
 def test_flat_out_a_run_lives_through_what_controllers_do(runner):
     cluster = a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, a_united_deployment(4))
+    objects_apply(cluster.pk, [a_united_deployment(4)])
     run_start(cluster.pk, speed=0)
     turns(runner, cluster)
     pods = Pod.objects.filter(cluster=cluster)
@@ -96,7 +96,7 @@ def test_the_rollout_demo_makes_its_pods_in_three_zones(runner):
 def test_flat_out_a_run_waits_until_pods_of_a_full_subset_have_moved(runner):
     strategy = {"scheduleStrategy": {"type": "Adaptive"}}
     cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, a_united_deployment(3, cpu="3", topology=strategy))
+    objects_apply(cluster.pk, [a_united_deployment(3, cpu="3", topology=strategy)])
     run_start(cluster.pk, speed=0)
     turns(runner, cluster)
     assert Pod.objects.filter(cluster=cluster, labels__contains="subset-name=b").count() == 2
@@ -105,7 +105,7 @@ def test_flat_out_a_run_waits_until_pods_of_a_full_subset_have_moved(runner):
 
 def test_flat_out_a_run_ends_where_a_controller_fails_for_ever(runner):
     cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, a_united_deployment(3, annotations={"podium.dev/fail-create": "a"}))
+    objects_apply(cluster.pk, [a_united_deployment(3, annotations={"podium.dev/fail-create": "a"})])
     run_start(cluster.pk, speed=0)
     turns(runner, cluster)
     assert Event.objects.filter(cluster=cluster, kind="Reconciled").count() > 5
@@ -275,7 +275,7 @@ def test_a_run_without_waiting_pods_sleeps_until_one_comes(runner):
     cluster.refresh_from_db()
     assert cluster.wanted == Cluster.Wanted.RUNNING
     assert runner.seconds_to_sleep() > 0.9
-    object_create(cluster.pk, a_pod("new-0"))
+    objects_apply(cluster.pk, [a_pod("new-0")])
     at_speed(runner, cluster, 0)
     assert Pod.objects.get(cluster=cluster, name="new-0").node_name
 
@@ -295,7 +295,7 @@ def test_a_new_node_during_a_run_is_used(runner):
     cluster = a_cluster(nodes=1, pods=0, more=[a_pod("huge-0", cpu="64")])
     run_start(cluster.pk, speed=0)
     turns(runner, cluster)
-    object_create(cluster.pk, a_node("giant", cpu="128", memory="64Gi"))
+    objects_apply(cluster.pk, [a_node("giant", cpu="128", memory="64Gi")])
     run_start(cluster.pk)
     turns(runner, cluster)
     assert Pod.objects.get(cluster=cluster, name="huge-0").node_name == "giant"

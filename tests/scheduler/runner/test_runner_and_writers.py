@@ -15,7 +15,7 @@ from scheduler.execution import precedence
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event, Pod
 from scheduler.runner import run, slices
-from scheduler.services import cycle_step, execute, object_create, run_pause, run_start, scenario_load
+from scheduler.services import cycle_step, execute, objects_apply, run_pause, run_start, scenario_load
 from scheduler.services.running import cycles
 from scheduler.services.running.steps import take_step
 from scheduler.services.writing import commit
@@ -35,14 +35,14 @@ def test_what_others_write_during_a_run_at_a_speed_happens_at_the_present(runner
     run_start(cluster.pk, speed=100)
     runner.turn()
     time.sleep(0.3)
-    object_create(cluster.pk, a_pod("new-0"))
+    objects_apply(cluster.pk, [a_pod("new-0")])
     cluster.refresh_from_db()
     assert 30 * SECOND_US <= cluster.now_us - start_us < 3000 * SECOND_US
     assert store.state_at(cluster.pk).queued("default/new-0").entry.timestamp_us == cluster.now_us
     run_pause(cluster.pk)
     at_speed(runner, cluster, 0)
     paused_us = cluster.now_us
-    object_create(cluster.pk, a_pod("new-1"))
+    objects_apply(cluster.pk, [a_pod("new-1")])
     cluster.refresh_from_db()
     assert cluster.now_us - paused_us < SECOND_US
 
@@ -51,9 +51,9 @@ def test_two_writers_and_a_runner_lose_nothing(runner):
     cluster = a_cluster(pods=0)
     run_start(cluster.pk, speed=1)
     runner.turn()
-    object_create(cluster.pk, a_pod("one-0"))
+    objects_apply(cluster.pk, [a_pod("one-0")])
     execute(cluster.pk, PopPod())
-    object_create(cluster.pk, a_pod("two-0"))
+    objects_apply(cluster.pk, [a_pod("two-0")])
     at_speed(runner, cluster, 1)
     at_speed(runner, cluster, 1)
     assert Pod.objects.filter(cluster=cluster, node_name="").count() == 0

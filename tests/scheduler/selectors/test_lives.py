@@ -118,8 +118,8 @@ def test_a_write_that_is_rolled_back_leaves_no_life():
     cluster = DEMOS["tour"]()
     check_run(cluster)
     with transaction.atomic():
-        services.object_create(cluster.pk, a_pod("dropped"))
+        services.objects_apply(cluster.pk, [a_pod("dropped")])
         check_run(cluster)
         transaction.set_rollback(True)
-    services.object_create(cluster.pk, a_pod("kept"))
+    services.objects_apply(cluster.pk, [a_pod("kept")])
     check_run(cluster)

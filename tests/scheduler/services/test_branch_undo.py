@@ -5,7 +5,6 @@ import pytest
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.settings import Settings
-from scheduler.engine.simulation.codec import codec
 from scheduler.models import Cluster, Event, Pod
 from scheduler.services import (
     clock_advance,
@@ -13,14 +12,14 @@ from scheduler.services import (
     cycle_step,
     cycle_step_phase,
     event_step,
-    object_create,
-    object_delete,
     objects_apply,
+    objects_delete,
     run_start,
     undo,
     undoable,
 )
 from scheduler.services.writing.projection import differences
+from tests.engine.logs import encode_log
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -63,7 +62,7 @@ def test_what_happens_in_a_branch_stays_there():
     cluster = a_cluster(pods=1, bound=0)
     before = state(cluster)
     branch = cluster_branch(cluster.pk)
-    object_delete(branch.pk, "Pod", "default", "web-0")
+    objects_delete(branch.pk, [("Pod", "default", "web-0")])
     assert (state(cluster), state(branch)["pods"]) == (before, {})
 
 
@@ -94,9 +93,9 @@ def test_names_of_branches_are_free_and_short_enough():
         (lambda pk: cycle_step(pk), "cycle 1: default/web-0 scheduled to"),
         (lambda pk: cycle_step_phase(pk), "the Pop of default/web-0 (cycle 1)"),
         (lambda pk: (cycle_step_phase(pk), cycle_step_phase(pk)), "phase PreFilter of cycle 1"),
-        (lambda pk: object_create(pk, a_pod("late"), actor="ada"), "Pod default/late added by ada"),
+        (lambda pk: objects_apply(pk, [a_pod("late")], actor="ada"), "Pod default/late added by ada"),
         (lambda pk: objects_apply(pk, [a_node("node-0", cpu="8")]), "Node node-0 changed"),
-        (lambda pk: object_delete(pk, "Node", "", "node-0"), "Node node-0 deleted"),
+        (lambda pk: objects_delete(pk, [("Node", "", "node-0")]), "Node node-0 deleted"),
         (lambda pk: clock_advance(pk, a_cluster(name="x").start_us + 10_000_000), "the clock advance"),
     ],
 )
@@ -128,7 +127,7 @@ def test_undo_goes_further_back_each_time_and_ends_at_the_beginning():
 
 def test_an_undone_pod_is_there_again():
     cluster = a_cluster(pods=1)
-    object_delete(cluster.pk, "Pod", "default", "web-0")
+    objects_delete(cluster.pk, [("Pod", "default", "web-0")])
     assert undo(cluster.pk)[0].text == "Pod default/web-0 deleted"
     assert Pod.objects.filter(cluster=cluster, name="web-0").exists()
 
@@ -137,7 +136,7 @@ def test_undo_of_what_somebody_else_did_meanwhile_is_refused():
     cluster = a_cluster(pods=1)
     cycle_step(cluster.pk)
     seen = undoable(cluster.pk).head
-    object_create(cluster.pk, a_pod("late"))
+    objects_apply(cluster.pk, [a_pod("late")])
     with pytest.raises(Refused, match="has been modified"):
         undo(cluster.pk, head=seen)
 
@@ -190,7 +189,7 @@ def test_the_same_commands_make_the_same_log_in_the_database():
         undo(cluster.pk)
         cycle_step(cluster.pk)
         events = list(store.events_between(cluster.pk, 1, Cluster.objects.get(pk=cluster.pk).seq))
-        logs.append(codec.encode_log(events))
+        logs.append(encode_log(events))
     assert logs[0] == logs[1]
 
 
@@ -199,7 +198,7 @@ def test_the_same_commands_make_the_same_log_in_the_database():
 def test_a_reconcile_is_taken_back_as_one_action(kind):
     """With everything that it made; then the object itself."""
     cluster = a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True))
-    added = object_create(cluster.pk, a_united_deployment(2, kind=kind), actor="ada").last_seq
+    added = objects_apply(cluster.pk, [a_united_deployment(2, kind=kind)], actor="ada").last_seq
     clock_advance(cluster.pk, actor="ada")
     assert Event.objects.filter(cluster=cluster, seq__gt=added).count() > 4
     assert undo(cluster.pk)[0].text == "the reconcile of UnitedDeployment default/ud"
@@ -209,15 +208,15 @@ def test_a_reconcile_is_taken_back_as_one_action(kind):
 
 def test_what_a_person_does_at_the_moment_of_a_reconcile_is_an_action_of_its_own():
     cluster = a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True))
-    object_create(cluster.pk, a_united_deployment(2))
+    objects_apply(cluster.pk, [a_united_deployment(2)])
     clock_advance(cluster.pk)
-    object_create(cluster.pk, a_pod("alone"), actor="ada")
+    objects_apply(cluster.pk, [a_pod("alone")], actor="ada")
     assert undo(cluster.pk)[0].text == "Pod default/alone added by ada"
 
 
 def test_a_pod_that_became_ready_is_an_action_of_its_own():
     cluster = a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True, ready_us=50_000))
-    object_create(cluster.pk, a_united_deployment(1, ("a",)))
+    objects_apply(cluster.pk, [a_united_deployment(1, ("a",))])
     clock_advance(cluster.pk), clock_advance(cluster.pk)
     pod = cycle_step(cluster.pk).pod
     clock_advance(cluster.pk)

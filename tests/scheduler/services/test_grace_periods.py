@@ -5,6 +5,8 @@ import json
 import pytest
 from django.test import Client
 from msgspec.structs import replace
+from scheduler.compat.latest_edits import describe_change
+from scheduler.compat.what_if_branch import start_branch
 
 from dashboard.clusters.forms import build_fields, parse_settings
 from dashboard.learn.lesson import load_library
@@ -12,8 +14,6 @@ from dashboard.learn.play import simulate_lesson
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
 from scheduler.analysis.placement.pods import describe_newer_nodes
-from scheduler.compat.latest_edits import describe_change
-from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.objects import decode, key_of, merge_patch
 from scheduler.engine.settings import Settings, apply_preset
@@ -126,7 +126,7 @@ def test_a_job_that_loses_its_pod_is_called_failed(simulate, capsys):
     cluster = create(*objects, settings=Settings(controllers=True))
     play(capsys, cluster)
     before = read_state(cluster)
-    services.object_create(cluster.pk, HIGH)
+    services.objects_apply(cluster.pk, [HIGH])
     play(capsys, cluster)
     result = compare_states(before, read_state(cluster))
     assert (result.verdict, result.workloads[0].cause) == ("fails", failure)
@@ -205,7 +205,7 @@ def test_a_patch_keeps_the_status_that_an_object_has_got_since_the_scenario_was_
     job = {"apiVersion": "batch/v1", **a_workload("Job", template=template)}
     cluster = create(a_node("n1"), job, settings=Settings(controllers=True))
     run(capsys, "run", "c", "--until", "time=2s")
-    services.object_create(cluster.pk, a_pod("p") | {"status": {"phase": "Pending"}})
+    services.objects_apply(cluster.pk, [a_pod("p") | {"status": {"phase": "Pending"}}])
     steps = [{"at": "9s", "action": "patch", "object": manifest} for manifest in (job, a_pod("p"))]
     services.scenario_load(cluster.pk, read_scenario("steps", json.dumps(steps)))
     assert (play(capsys, cluster), read_state(cluster).last_cycle) == ({"p": "Running"}, 2)
@@ -247,7 +247,7 @@ def test_a_claim_binds_whichever_way_it_comes_in(way, capsys, tmp_path):
         services.objects_apply(cluster.pk, objects)
     elif way == "create":
         for manifest in objects:
-            services.object_create(cluster.pk, manifest)
+            services.objects_apply(cluster.pk, [manifest])
     assert play(capsys, cluster) == {"p": "Running"}
     assert read_state(cluster).cluster.get("PersistentVolume", "", "disk").spec.claim_ref.name == "data"
 
@@ -360,9 +360,9 @@ def test_each_effect_of_a_condition_is_one_action_to_undo(capsys):
 @pytest.mark.parametrize(
     ("change", "action", "left"),
     [
-        (lambda pk: services.object_delete(pk, "Pod", "default", "low"), "Delete", []),
+        (lambda pk: services.objects_delete(pk, [("Pod", "default", "low")]), "Delete", []),
         (
-            lambda pk: services.object_delete(pk, "Pod", "default", "low", grace_period_seconds=-1),
+            lambda pk: services.objects_delete(pk, [("Pod", "default", "low")], grace_period_seconds=-1),
             "Delete",
             ["Terminating"],
         ),

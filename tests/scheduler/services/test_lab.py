@@ -8,7 +8,7 @@ from django.core.management import call_command
 from scheduler import store
 from scheduler.engine.clock import SECOND_US
 from scheduler.models import Cluster, Node
-from scheduler.services.resources.objects import object_create
+from scheduler.services.resources.objects import objects_apply
 from scheduler.services.running.steps import take_step
 from tests.engine.workload_world import a_workload
 
@@ -29,7 +29,7 @@ def test_a_stateful_set_with_claims_runs_in_the_lab():
     cluster_id = Cluster.objects.get(name="lab").pk
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     claims = [{"metadata": {"name": "data"}, "spec": spec}]
-    object_create(cluster_id, a_workload("StatefulSet", 2, volumeClaimTemplates=claims) | {"apiVersion": "apps/v1"})
+    objects_apply(cluster_id, [a_workload("StatefulSet", 2, volumeClaimTemplates=claims) | {"apiVersion": "apps/v1"}])
     while take_step(cluster_id):
         pass
     with store.reading(cluster_id) as state:

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.engine.errors import Refused
 from scheduler.models import Event, KubeObject, Pod
-from scheduler.services import object_delete, objects_apply, objects_delete, undo, undoable
+from scheduler.services import objects_apply, objects_delete, undo, undoable
 from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_claim, a_cluster, a_pod
 
@@ -29,7 +29,7 @@ def deleted(cluster):
 
 
 def test_what_is_in_a_namespace_is_deleted_with_it(cluster):
-    object_delete(cluster.pk, "Namespace", "", "shop")
+    objects_delete(cluster.pk, [("Namespace", "", "shop")])
     because = ("namespace deleted", "Namespace/shop")
     assert deleted(cluster) == [
         ("Namespace//shop", "", ""),
@@ -44,7 +44,7 @@ def test_what_is_in_a_namespace_is_deleted_with_it(cluster):
 
 
 def test_one_undo_brings_the_namespace_and_all_of_it_back(cluster):
-    object_delete(cluster.pk, "Namespace", "", "shop", "ann")
+    objects_delete(cluster.pk, [("Namespace", "", "shop")], "ann")
     assert undoable(cluster.pk).text == "Namespace shop deleted by ann"
     undo(cluster.pk)
     assert Pod.objects.filter(cluster=cluster, namespace="shop").count() == 2
@@ -62,9 +62,9 @@ def test_what_went_with_its_namespace_may_be_chosen_for_deletion_as_well(cluster
 def test_some_namespaces_may_not_be_deleted(name, cluster):
     objects_apply(cluster.pk, [a_namespace(name)])
     with pytest.raises(Refused, match=f'namespaces "{name}" is forbidden: this namespace may not be deleted'):
-        object_delete(cluster.pk, "Namespace", "", name)
+        objects_delete(cluster.pk, [("Namespace", "", name)])
 
 
 def test_one_that_is_not_there_is_told(cluster):
     with pytest.raises(Refused, match="Namespace nowhere does not exist"):
-        object_delete(cluster.pk, "Namespace", "", "nowhere")
+        objects_delete(cluster.pk, [("Namespace", "", "nowhere")])

@@ -11,7 +11,7 @@ from scheduler import store
 from scheduler.engine.events import EventPayload
 from scheduler.management import bootstrap
 from scheduler.models import Cluster, Event, Node, Pod, QueueEntry
-from scheduler.services import cluster_reset, cycle_step, object_delete, take_step
+from scheduler.services import cluster_reset, cycle_step, objects_delete, take_step
 from scheduler.services.writing.projection import differences, rebuild
 from scheduler.services.writing.projection.rebuild import snapshot
 from tests.scheduler.builders import a_cluster
@@ -103,7 +103,7 @@ def test_a_reset_brings_the_tables_back():
     cluster = a_cluster(nodes=3, pods=4, bound=2)
     before, seq = snapshot(cluster.pk), cluster.seq
     cycle_step(cluster.pk)
-    object_delete(cluster.pk, "Pod", "default", "run-0")
+    objects_delete(cluster.pk, [("Pod", "default", "run-0")])
     assert snapshot(cluster.pk) != before
     cluster_reset(cluster.pk, seq, actor="ada")
     assert snapshot(cluster.pk) == before

@@ -13,7 +13,6 @@ from django.db import connection
 from scheduler import services, store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects.rebase import rebase_change
-from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
@@ -29,6 +28,7 @@ from scheduler.services.resources.profiles import set_early_pop
 from scheduler.services.trials.forecasts import play_edits
 from scheduler.services.writing.projection import differences
 from scheduler.store.visibility import limit_values
+from tests.engine.logs import encode_log
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.other_process import run_python
 from tests.scheduler.playing import finish_run, patch, read_head, read_run, run_to_end
@@ -47,7 +47,7 @@ def cluster():
 
 
 def add_node(cluster, name="new", actor=""):
-    return partial(services.object_create, cluster.pk, a_node(name), actor)
+    return partial(services.objects_apply, cluster.pk, [a_node(name)], actor)
 
 
 def edit_start(cluster, change=None):
@@ -83,7 +83,7 @@ def test_edits_that_no_longer_apply_are_skipped_whole_and_named(cluster):
     patch(cluster, NODE, {"metadata": {"labels": {"team": "late"}}})
     add_node(cluster)()
     set_early_pop(cluster.pk, enabled=False)
-    services.object_create(cluster.pk, a_pod("huge", cpu="99"))
+    services.objects_apply(cluster.pk, [a_pod("huge", cpu="99")])
     finish_run(cluster)
     pods_activate(cluster.pk, ["default/huge"])
 
@@ -231,7 +231,7 @@ def test_a_process_killed_during_an_edit_in_the_past_loses_nothing(cluster):
 def test_carried_edits_are_masked_for_readers_and_store_the_real_values():
     cluster, key = a_cluster(2, 1, 0, more=build_objects()), ("StatefulSet", "default", "db")
     services.take_step(cluster.pk)
-    services.object_create(cluster.pk, build_pod("late"))
+    services.objects_apply(cluster.pk, [build_pod("late")])
     for version in (1, 2):
         container = build_container() | {"args": [f"{CANARY}-{version}"]}
         patch(cluster, key, {"spec": {"template": {"spec": {"containers": [container]}}}})
@@ -239,7 +239,7 @@ def test_carried_edits_are_masked_for_readers_and_store_the_real_values():
         edit = edit_start(cluster, partial(patch, cluster, key, {"spec": {"replicas": 2}}))
         masked = fork(store.state_at(cluster.pk))
         for events in (run_to_end(cluster, masked), play_edits(cluster, [edit]).edited.events):
-            assert CANARY.encode() not in codec.encode_log(events)
+            assert CANARY.encode() not in encode_log(events)
             assert list_skipped_edits(edit, events) == []
         finish_run(cluster)
     assert CANARY not in str(mask_values(Event.objects.get(kind="ScenarioLoaded").payload))

@@ -29,7 +29,7 @@ def test_undo_redo_and_rebuild_keep_the_ids_and_the_order(cluster, added):
     before = read_ids(cluster), list(cluster_objects(cluster))
     services.objects_delete(cluster.pk, DELETED)
     for number in range(added):
-        services.object_create(cluster.pk, a_node(f"new-{number}"))
+        services.objects_apply(cluster.pk, [a_node(f"new-{number}")])
     head = services.nodes_cordon(cluster.pk, ["node-1"], "", cordoned=True).last_seq
     after = read_ids(cluster), list(cluster_objects(cluster))
     for seq, expected in ((cluster.seq, before), (head, after), (cluster.seq, before)):
@@ -53,7 +53,7 @@ def test_another_object_of_the_same_name_has_its_own_id(cluster):
     for uid in ("first", "second"):
         pod = a_pod("twin")
         pod["metadata"]["uid"] = uid
-        seq = services.object_create(cluster.pk, pod).last_seq
+        seq = services.objects_apply(cluster.pk, [pod]).last_seq
         ids[seq] = Pod.objects.get(name="twin").pk
         services.objects_delete(cluster.pk, [("Pod", "default", "twin")])
     assert len(set(ids.values())) == 2

@@ -8,7 +8,7 @@ import pytest
 from scheduler import execution, store
 from scheduler.engine.commands import PopPod
 from scheduler.models import Event, Pod
-from scheduler.services import cycle_step, cycle_step_phase, execute, object_delete
+from scheduler.services import cycle_step, cycle_step_phase, execute, objects_delete
 from scheduler.services.running import cycles
 from scheduler.services.writing import commit
 from scheduler.services.writing.projection import differences
@@ -130,7 +130,7 @@ def test_a_step_finishes_the_cycle_that_somebody_left_open():
 def test_an_open_cycle_reads_the_state_of_its_pop():
     cluster = a_cluster(nodes=2, pods=1, bound=0)
     popped = execute(cluster.pk, PopPod()).last_seq
-    object_delete(cluster.pk, "Node", "", "node-0")
+    objects_delete(cluster.pk, [("Node", "", "node-0")])
     assert cycle_step(cluster.pk).decision.node_count == 2
     with store.reading(cluster.pk, popped) as then:
         assert len(list(then.objects("Node"))) == 2

@@ -11,10 +11,9 @@ from scheduler.services import (
     cluster_delete,
     cycle_step,
     nodes_cordon,
-    object_create,
-    object_delete,
     objects_apply,
     objects_change,
+    objects_delete,
     pods_activate,
     profile_change,
     run_pause,
@@ -144,7 +143,7 @@ def test_a_pod_stays_on_its_node_and_cannot_be_moved():
 def test_creating_what_is_there_is_refused():
     cluster = a_cluster()
     with pytest.raises(Invalid, match="already exists"):
-        object_create(cluster.pk, a_node("node-0"))
+        objects_apply(cluster.pk, [a_node("node-0")])
 
 
 def test_changing_or_deleting_what_is_not_there_is_refused():
@@ -152,7 +151,7 @@ def test_changing_or_deleting_what_is_not_there_is_refused():
     with pytest.raises(Refused, match="Pod default/ghost not found"):
         objects_change(cluster.pk, [("Pod", "default", "ghost")], lambda manifest: manifest)
     with pytest.raises(Refused, match="ghost"):
-        object_delete(cluster.pk, "Node", "", "ghost")
+        objects_delete(cluster.pk, [("Node", "", "ghost")])
     with pytest.raises(Refused, match="Node ghost not found"):
         nodes_cordon(cluster.pk, ["ghost"])
 

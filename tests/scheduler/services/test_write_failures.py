@@ -129,7 +129,7 @@ def test_a_drain_and_a_pause_need_one_commit(cluster, monkeypatch):
 
 
 def test_a_branch_is_saved_together_with_its_fix(cluster):
-    seq = services.object_create(cluster.pk, a_pod("large", cpu="64")).last_seq
+    seq = services.objects_apply(cluster.pk, [a_pod("large", cpu="64")]).last_seq
     state = store.state_at(cluster.pk)
     remedy = find_pod_remedy(state, "default/large", Search(state, "default/large").candidates[0][0].id)
     with fill_disk(after=1):

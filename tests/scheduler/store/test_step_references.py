@@ -7,9 +7,9 @@ from io import StringIO
 
 import msgspec
 import pytest
+from dashboard.compat.timeline_marks import list_marks
 from django.db.migrations.loader import MigrationLoader
 
-from dashboard.compat.timeline_marks import list_marks
 from scheduler import services, store
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster, Event
@@ -48,7 +48,7 @@ def cluster(written):
     for prefix in ("first", "second"):
         load_scenario(cluster, prefix)
     for number in range(3):
-        edit_start(cluster, partial(services.object_create, cluster.pk, a_node(f"new-{number}")))
+        edit_start(cluster, partial(services.objects_apply, cluster.pk, [a_node(f"new-{number}")]))
     return cluster
 
 

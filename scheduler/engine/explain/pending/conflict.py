@@ -90,11 +90,6 @@ class Conflict:
         return reason.resource if reason.code is ReasonCode.INSUFFICIENT_RESOURCE else ""
 
     @property
-    def blamed(self) -> tuple[str, ...]:
-        """The keys of the pods that the parties blame. The pod fits once they are all removed."""
-        return tuple(dict.fromkeys(pod.key for party in self.parties for pod in party.pods))
-
-    @property
     def blocker(self) -> Constraint:
         return self.constraints[0]
 

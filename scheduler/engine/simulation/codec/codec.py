@@ -20,10 +20,8 @@ __all__ = [
     "CHECKPOINT_FORMAT",
     "decode_checkpoint",
     "encode_checkpoint",
-    "encode_log",
     "event_from_row",
     "event_head",
-    "event_to_row",
     "payload_text",
 ]
 
@@ -32,16 +30,6 @@ _CYCLE_EVENTS = (events.CycleStarted, events.PhaseReached, events.CycleFinished)
 _KIND_ENDS = {one: len(f'{{"kind":"{kind}"') for kind, one in _KINDS.items()}
 _to_json = msgspec.json.Encoder().encode
 _encoder, _decoder = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(Checkpoint)
-
-
-def event_to_row(event: Event) -> dict[str, Any]:
-    """Return an event as a row of the log table.
-
-    The columns are seq, at_us, kind, version, payload, object_key ("Kind/namespace/name" or "") and cycle.
-    """
-    payload = msgspec.to_builtins(event.happening)
-    del payload["kind"]
-    return {**event_head(event), "payload": payload}
 
 
 def payload_text(event: Event) -> str:
@@ -70,11 +58,6 @@ def event_from_row(seq: int, at_us: int, version: int, kind: str, payload: dict[
     if kind not in _KINDS or version != 1:
         raise ValueError(f"event {seq}: unknown {kind!r} version {version}")
     return Event(seq, at_us, msgspec.convert(payload, _KINDS[kind]), version)
-
-
-def encode_log(log: list[Event]) -> bytes:
-    """Encode the events as deterministic JSON, so that equal logs give equal bytes."""
-    return msgspec.json.encode([event_to_row(event) for event in log], order="deterministic")
 
 
 def encode_checkpoint(simulation: Simulation) -> bytes:

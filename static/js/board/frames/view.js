@@ -13,7 +13,7 @@ function namePage({ zones, diagram }) {
 
 /** @param {any} state */
 export function describeView(state) {
-  const fields = [['page', namePage(state)], ['path', getAddress().pathname], ['lean', '1']];
+  const fields = [['page', namePage(state)], ['path', getAddress().pathname]];
   if (state.byPhase) fields.push(['by', 'phase']);
   if (state.hidesAnswers) fields.push(['hide', '1']);
   if (state.isReplaying) fields.push(['playing', '1']);

@@ -10,7 +10,6 @@ from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.models import Cluster, Event, Pod
 from scheduler.selectors.edits import load_edits
 from scheduler.services.analyses import what_if
-from scheduler.services.analyses.what_if_tasks import run_waiting_tasks
 from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.dock.builders import (
     WEB,
@@ -27,6 +26,7 @@ from tests.dashboard.roles import create_user, log_in
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 
 
 def read_places(cluster):
@@ -52,7 +52,7 @@ def a_deployment_with(**spec):
 )
 def test_one_more_ends_on_the_new_pods_cycle_after_those_queued_first(admin_client, workload):
     cluster = create_settled(workload)
-    services.object_create(cluster.pk, a_pod("first"))
+    services.objects_apply(cluster.pk, [a_pod("first")])
     before = read_places(cluster)
     answer = send_edit(admin_client, "schedule-one-more", f"workload:{workload['kind']}/default/web")
     after = read_places(cluster)

@@ -11,7 +11,7 @@ from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
 from scheduler.services import cluster_branch
 from scheduler.services.loading.imports import cluster_import
-from scheduler.services.running.runs import run_to_end
+from scheduler.services.running.runs import run_start
 from scheduler.services.trials import forecasts
 from scheduler.services.writing.edit_marks import mark_snapshot
 from tests.scheduler.playing import list_decisions, patch
@@ -35,7 +35,7 @@ def forecast_last(cluster):
 
 
 def finish_run(cluster):
-    run_to_end(cluster.pk)
+    run_start(cluster.pk, until="done", steps_per_second=0)
     run = Run(cluster.pk, "test")
     while run.advance():
         pass

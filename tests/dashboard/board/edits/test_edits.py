@@ -7,10 +7,10 @@ from importlib import import_module
 import pytest
 from django.apps import apps
 from django.contrib.auth.models import User
+from scheduler.compat.replays import settle_branch
 
 from scheduler import services, store
 from scheduler.analysis.workloads import summarize_workloads
-from scheduler.compat.replays import settle_branch
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Pod
@@ -78,7 +78,7 @@ def test_only_what_the_snapshot_says_is_labelled_reported(cluster, browser, caps
 
 
 def test_a_pod_that_an_edit_places_is_no_longer_a_problem(cluster):
-    outcome = run_edit(cluster, services.object_create(cluster.pk, a_node("c", cpu="8")))
+    outcome = run_edit(cluster, services.objects_apply(cluster.pk, [a_node("c", cpu="8")]))
     assert outcome.played_heading == "`default/large` went to 1 new node."
     assert not any(finding.status.is_problem for finding in list_findings(cluster).values())
 
@@ -96,7 +96,7 @@ def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
 def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, left):
     spec = {"minAvailable": least, "selector": {"matchLabels": {"app": "web"}}}
     budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
-    services.object_create(cluster.pk, budget)
+    services.objects_apply(cluster.pk, [budget])
     run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
     outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == (verdict, left)
@@ -124,7 +124,7 @@ def test_a_doubt_outlasts_the_list_of_edits(cluster, browser, monkeypatch, is_ru
     committed = change_node(cluster, {"status": {"allocatable": {"cpu": "1"}}})
     if is_run:
         run_edit(cluster, committed)
-    run_edit(cluster, services.object_create(cluster.pk, a_node("c")))
+    run_edit(cluster, services.objects_apply(cluster.pk, [a_node("c")]))
     warnings = browser.get("/c/test/problems/").context["warned"]
     assert ["more cpu than it now has" in text for text in warnings] == [True] * is_run
     assert compare(browser) == "unknown"
@@ -160,7 +160,7 @@ def test_a_daemon_set_counts_a_tainted_node_until_its_pods_change(tmp_path):
 @pytest.mark.slow
 def test_a_stalled_rollout_is_not_hidden_by_its_ready_replicas(cluster, browser):
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {"pods": "3"}}}
-    services.object_create(cluster.pk, quota)
+    services.objects_apply(cluster.pk, [quota])
     committed = workloads_scale(cluster.pk, [WEB], 2)
     assert compare(browser) == "unknown"
     assert (run_edit(cluster, committed).verdict, compare(browser)) == ("ok", "ok")
@@ -182,12 +182,12 @@ def test_an_edit_for_a_controller_that_is_not_simulated_is_unknown(tmp_path):
 
 
 def test_an_edit_of_a_pod_autoscaler_is_unknown(cluster):
-    assert run_edit(cluster, services.object_create(cluster.pk, autoscaler(9))).verdict == "unknown"
+    assert run_edit(cluster, services.objects_apply(cluster.pk, [autoscaler(9)])).verdict == "unknown"
 
 
 def test_deleting_a_workload_of_a_snapshot_deletes_its_pods(tmp_path):
     cluster = import_objects(tmp_path, [a_node("a"), *running(deployment("web", 2), "a", "a")])
-    outcome = run_edit(cluster, services.object_delete(cluster.pk, "Deployment", "default", "web"))
+    outcome = run_edit(cluster, services.objects_delete(cluster.pk, [("Deployment", "default", "web")]))
     assert (outcome.verdict, outcome.heading) == ("ok", "2 pods of `default/web` would be gone.")
     assert not Pod.objects.filter(cluster=cluster).exists()
 
@@ -209,7 +209,7 @@ def test_a_drain_does_not_cure_a_crash(tmp_path):
 
 
 def test_an_edit_that_takes_a_waiting_pods_only_node_fails(cluster):
-    services.object_create(cluster.pk, a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"}))
+    services.objects_apply(cluster.pk, [a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"})])
     outcome = run_edit(cluster, services.node_delete(cluster.pk, "a"))
     assert (outcome.verdict, outcome.heading) == ("fails", "`default/pinned` would stay Pending.")
 
@@ -217,7 +217,7 @@ def test_an_edit_that_takes_a_waiting_pods_only_node_fails(cluster):
 @pytest.mark.slow
 def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, browser):
     before = list(cluster_objects(cluster))
-    services.object_create(cluster.pk, a_node("c"))
+    services.objects_apply(cluster.pk, [a_node("c")])
     scale(browser, cluster, 3)
     edited = list(cluster_objects(cluster))
     assert "have changed" in list_messages(restore(browser, cluster, "snapshot", edit="1"))[0]
@@ -266,7 +266,7 @@ def test_the_migration_finds_the_snapshot_and_the_edits_in_a_log(cluster):
     settle_branch(key)
     services.nodes_cordon(key, ["a", "b"])
     services.nodes_cordon(key, ["b"], cordoned=False)
-    services.object_create(key, a_pod("undone"))
+    services.objects_apply(key, [a_pod("undone")])
     services.undo(key)
     services.node_delete(key, "a")
     settle_branch(key)

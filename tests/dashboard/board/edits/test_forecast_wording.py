@@ -2,11 +2,10 @@
 
 import msgspec
 import pytest
+from scheduler.compat.forecast_reasons import make_clause
 
 from scheduler import services
-from scheduler.compat.forecast_reasons import make_clause
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services.analyses import what_if_tasks
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.resources.workloads import workloads_scale
 from scheduler.services.trials.forecasts import get_pair
@@ -19,6 +18,7 @@ from tests.dashboard.board.edits.editing import WEB, import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.diagnosis import objects as reported
 from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if import manifests as build
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -57,14 +57,14 @@ def test_a_cordon_is_the_reason_and_keeps_the_case_of_its_node():
 )
 def test_a_new_pod_gets_a_heading_and_a_reason(tmp_path, fields, heading, reason):
     cluster = import_objects(tmp_path, [a_node("a"), *WEB_ON_A])
-    services.object_create(cluster.pk, a_pod("new", **fields))
+    services.objects_apply(cluster.pk, [a_pod("new", **fields)])
     assert read_words(cluster)[::2] == (heading, reason)
 
 
 def test_victims_share_a_clause_with_their_preemptor(tmp_path):
     victims = [a_pod(name, cpu="2", nodeName="a") for name in ("p", "q")]
     cluster = import_objects(tmp_path, [a_node("a"), *victims, build.priority_class("high", 9)])
-    services.object_create(cluster.pk, a_pod("big", cpu="4", priorityClassName="high"))
+    services.objects_apply(cluster.pk, [a_pod("big", cpu="4", priorityClassName="high")])
     assert read_words(cluster) == (
         "`default/big` (priority 9) would **preempt** `default/p` and `default/q` (priority 0) on `a`.",
         "`default/big` (priority 9) **preempted** `default/p` and `default/q` (priority 0) on `a`.",
@@ -84,7 +84,7 @@ def test_a_preempted_workload_names_its_preemptor_and_what_it_then_lacks(tmp_pat
     for name, replicas in workloads.items():
         objects += build.running(build.deployment(name, replicas), *"a" * replicas)
     cluster = import_objects(tmp_path, objects)
-    services.object_create(cluster.pk, a_pod("urgent", cpu="4", priorityClassName="high"))
+    services.objects_apply(cluster.pk, [a_pod("urgent", cpu="4", priorityClassName="high")])
     outcome = forecast_last(cluster).outcome
     assert (
         outcome.heading == f"`default/urgent` (priority 9) would **preempt** 4 pods of {victims} (priority 0) on `a`."
@@ -98,7 +98,7 @@ def test_a_drain_that_kubectl_refuses_blames_none_of_the_pods_that_could_leave(t
     cluster = import_objects(tmp_path, [a_node("a"), a_node("b"), *WEB_ON_A, *build.running(scratch, "a")])
     admin_client.post("/c/test/what-if/start/", {"kind": "drain", "selector": "a"})
     job = WhatIfJob.objects.get()
-    what_if_tasks.run_waiting_tasks(job.pk)
+    run_waiting_tasks(job.pk)
     admin_client.post(f"/c/test/what-if/{job.pk}/try/")
     assert read_words(cluster) == (
         "The drain of `a` would not start.",
@@ -209,6 +209,6 @@ def test_a_crashing_workload_that_is_preempted_keeps_the_reason_why_it_is_pendin
         "conditions": [{"type": "Ready", "status": "False"}],
     }
     cluster = import_objects(tmp_path, [a_node("a"), *owners, pod, build.priority_class("high", 9)])
-    services.object_create(cluster.pk, a_pod("big", cpu="4", priorityClassName="high"))
+    services.objects_apply(cluster.pk, [a_pod("big", cpu="4", priorityClassName="high")])
     reasons = {row.owner: row.reason for row in get_table(get_pair(cluster, [get_last_edit(cluster)])).rows}
     assert reasons[WEB].startswith("Preempted. Insufficient cpu. The snapshot has a problem that is not simulated")

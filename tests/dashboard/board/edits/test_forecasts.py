@@ -57,7 +57,7 @@ def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(to
 @pytest.mark.slow
 def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
     assert "no edit to compare" in admin_client.get("/c/tour/edits/compare/").text
-    services.object_create(tour.pk, a_node("extra"))
+    services.objects_apply(tour.pk, [a_node("extra")])
     services.take_step(tour.pk)
     services.undo(tour.pk)
     services.take_step(tour.pk)
@@ -71,7 +71,7 @@ def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
 @pytest.mark.slow
 def test_an_edit_in_the_past_is_not_credited_with_later_edits_and_names_those_that_it_spoils(tour):
     services.take_step(tour.pk)
-    services.object_create(tour.pk, a_node("extra"))
+    services.objects_apply(tour.pk, [a_node("extra")])
     head = services.nodes_cordon(tour.pk, ["node-a3"]).last_seq
     edit_at(tour.pk, tour.seq, head, lambda: services.node_delete(tour.pk, "node-a3"))
     forecast = forecast_last(tour)
@@ -97,8 +97,8 @@ def test_a_fit_that_depends_on_the_order_is_unknown(tmp_path):
 
 def test_a_victim_is_in_the_sentence(tmp_path):
     cluster = import_objects(tmp_path, [*WEB_ON_A, build.priority_class("high", 9)])
-    services.object_create(
-        cluster.pk, a_pod("big", cpu="4", priorityClassName="high", nodeSelector={"kubernetes.io/hostname": "a"})
+    services.objects_apply(
+        cluster.pk, [a_pod("big", cpu="4", priorityClassName="high", nodeSelector={"kubernetes.io/hostname": "a"})]
     )
     outcome = forecast_last(cluster).outcome
     assert (
@@ -127,7 +127,7 @@ def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
     assert read_answer(cluster)[0] == "fails"
     finish_run(cluster)
     assert ["blocked" in text for text in load_edit_warnings(cluster)] == [True]
-    services.object_delete(cluster.pk, "PodDisruptionBudget", "default", "web")
+    services.objects_delete(cluster.pk, [("PodDisruptionBudget", "default", "web")])
     assert read_answer(cluster)[1].startswith("`default/web` would be down for a while")
     finish_run(cluster)
     assert load_edit_warnings(cluster) == []
@@ -144,7 +144,7 @@ def test_a_doubt_outlasts_run_and_an_edit_in_the_past(tmp_path, admin_client):
         "1 pod of `default/web` would go to `b`, but a real cluster may differ.",
     )
     finish_run(cluster)
-    edit_at(cluster.pk, start, cluster.seq, lambda: services.object_create(cluster.pk, a_node("c")))
+    edit_at(cluster.pk, start, cluster.seq, lambda: services.objects_apply(cluster.pk, [a_node("c")]))
     finish_run(cluster)
     for page in ("problems/", "workloads/Deployment/default/web/"):
         assert ["may deny it" in text for text in admin_client.get(f"/c/test/{page}").context["warned"]] == [True]
@@ -152,7 +152,7 @@ def test_a_doubt_outlasts_run_and_an_edit_in_the_past(tmp_path, admin_client):
 
 def test_run_does_not_seem_to_fix_what_it_lacks_the_cause_of(tmp_path):
     cluster = import_objects(tmp_path, CASES["no scheduler"][0])
-    services.object_create(cluster.pk, a_node("extra"))
+    services.objects_apply(cluster.pk, [a_node("extra")])
     assert "lacks the reason" in forecast_last(cluster).outcome.text
     finish_run(cluster)
     assert any("lacks the reason" in text for text in load_edit_warnings(cluster))
@@ -162,7 +162,7 @@ def test_run_ends_a_reported_refusal_whose_cause_is_gone(tmp_path):
     status = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: team"}]}
     refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
     cluster = import_objects(tmp_path, [a_node("a"), build.quota({"pods": "0"}), refused])
-    services.object_delete(cluster.pk, "ResourceQuota", "default", "team")
+    services.objects_delete(cluster.pk, [("ResourceQuota", "default", "team")])
     assert read_answer(cluster) == ("ok", "1 pod of `default/web` would go to `a`.")
     finish_run(cluster)
     assert list_findings(cluster) == {}
@@ -301,7 +301,7 @@ def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
 def test_a_new_node_is_not_credited_with_what_another_edit_schedules(tmp_path, admin_client):
     closed = a_node("a") | {"spec": {"unschedulable": True}}
     cluster = import_objects(tmp_path, [closed, a_pod("first", cpu="3"), a_pod("second", cpu="3")])
-    services.object_create(cluster.pk, a_node("extra"))
+    services.objects_apply(cluster.pk, [a_node("extra")])
     assert "would go to 1 new node" in strip_tags(admin_client.get("/c/test/edits/compare/").text)
     services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
     page = strip_tags(admin_client.get("/c/test/edits/compare/").text)

@@ -32,7 +32,7 @@ def test_no_member_counts_after_run(tmp_path, admin_client, replicas):
 
 def test_the_forecast_counts_no_member(tmp_path):
     cluster = import_objects(tmp_path, [build.node("a"), GROUP])
-    services.object_create(cluster.pk, build_members(3))
+    services.objects_apply(cluster.pk, [build_members(3)])
     outcome = forecast_last(cluster).outcome
     assert "**0 of 3**" in outcome.heading
     assert NONE_STARTS in outcome.details

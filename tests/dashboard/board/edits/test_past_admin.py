@@ -36,7 +36,7 @@ def cluster():
 
 def move_on(cluster) -> int:
     services.take_step(cluster.pk)
-    services.object_create(cluster.pk, a_pod("late"))
+    services.objects_apply(cluster.pk, [a_pod("late")])
     gone = [("Node", "", "node-1"), ("Pod", "default", "app"), ("StatefulSet", "default", "db")]
     return services.objects_delete(cluster.pk, [*gone, ("UnitedDeployment", "default", "app")]).last_seq
 

@@ -158,7 +158,7 @@ def test_a_form_of_the_past_is_checked_against_that_moment(cluster, operator):
     pasted = operator.post(address, form | {"manifest": json.dumps([a_pod("app"), a_pod("new")]), "tab": "yaml"})
     actions = pasted.context["adminform"].form.batch.list_actions()
     assert [verb for verb, _ in actions] == ["Replace", "Add"]
-    late = services.object_create(cluster.pk, a_pod("late"))
+    late = services.objects_apply(cluster.pk, [a_pod("late")])
     by_id = page(Pod, "change", Pod.objects.get(name="late").pk) + "?_drawer=1&at="
     assert [operator.get(f"{by_id}{at}").status_code for at in (cluster.seq, late.last_seq)] == [404, 200]
     assert (

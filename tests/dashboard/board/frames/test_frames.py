@@ -44,7 +44,7 @@ def test_back_is_one_request(admin_client, cluster):
 
 
 def test_the_forecast_comes_later_with_the_same_key(admin_client, cluster, monkeypatch):
-    services.object_create(cluster.pk, a_pod("late"))
+    services.objects_apply(cluster.pk, [a_pod("late")])
     with monkeypatch.context() as patch:
         patch.delattr(forecasts, "play_edits")
         early = fetch(admin_client)
@@ -56,7 +56,7 @@ def test_the_forecast_comes_later_with_the_same_key(admin_client, cluster, monke
 
 
 def test_a_passed_frame_and_an_ended_run_are_not_forecast(admin_client, cluster):
-    edited = services.object_create(cluster.pk, a_pod("late")).last_seq
+    edited = services.objects_apply(cluster.pk, [a_pod("late")]).last_seq
     step_to_end(cluster)
     assert admin_client.get("/c/demo/late-frame.json", {"after": edited}).status_code == 204
     ended = fetch(admin_client)
@@ -68,7 +68,7 @@ def test_a_passed_frame_and_an_ended_run_are_not_forecast(admin_client, cluster)
 
 def test_a_reader_asks_for_a_forecast_once(client, django_user_model, cluster):
     client.force_login(django_user_model.objects.create_user("reader"))
-    services.object_create(cluster.pk, a_pod("late"))
+    services.objects_apply(cluster.pk, [a_pod("late")])
     assert fetch(client, "late-frame") == fetch(client)
     assert Edit.objects.get().forecast is None
 
@@ -86,7 +86,7 @@ def test_a_large_cluster_looks_ahead_later(admin_client, cluster, monkeypatch):
 
 def test_the_stamp_changes_with_whatever_a_frame_shows(admin_client, cluster):
     changes = [
-        lambda: services.object_create(cluster.pk, a_pod("late")),
+        lambda: services.objects_apply(cluster.pk, [a_pod("late")]),
         lambda: fetch(admin_client, "late-frame"),
         lambda: admin_client.post("/c/demo/edits/start/"),
         lambda: services.run_start(cluster.pk, 1),
@@ -110,7 +110,7 @@ def test_the_stamp_of_a_mirror_changes_when_it_is_pruned(admin_client):
 def test_the_past_links_to_a_later_edit(admin_client, cluster):
     services.cycle_step(cluster.pk)
     assert "comes later" not in fetch(admin_client, at=cluster.seq)["status"]
-    edited = services.object_create(cluster.pk, a_pod("late")).last_seq
+    edited = services.objects_apply(cluster.pk, [a_pod("late")]).last_seq
     assert re.search(rf'href="\?at={edited}"[^>]*>Edit 1 comes later', fetch(admin_client, at=cluster.seq)["status"])
     assert "comes later" not in fetch(admin_client, at=edited)["status"]
 

@@ -116,7 +116,7 @@ def test_an_edits_effect_is_shown_unless_answers_are_hidden(admin_client):
 @pytest.mark.slow
 def test_after_a_run_a_pod_is_marked_unless_it_replaced_an_equal_replica(admin_client):
     cluster = create_cluster(a_node("a"), build_workload("web", 1))
-    services.object_delete(cluster.pk, "Pod", "default", Pod.objects.get().name)
+    services.objects_delete(cluster.pk, [("Pod", "default", Pod.objects.get().name)])
     finish_run(cluster)
     assert [brick.mark for brick in load(admin_client)["nodes"]["a"].bricks] == [""]
     send_edit(admin_client, "restart-pods", WEB)
@@ -127,7 +127,7 @@ def test_after_a_run_a_pod_is_marked_unless_it_replaced_an_equal_replica(admin_c
 def test_the_edits_of_one_kubectl_command_are_one_change(admin_client):
     cluster = create_cluster(a_node("a"))
     for name, session in (("old", "first"), ("one", "second"), ("two", "second")):
-        services.object_create(cluster.pk, a_pod(name, nodeName="a"))
+        services.objects_apply(cluster.pk, [a_pod(name, nodeName="a")])
         Edit.objects.filter(session="").update(session=session)
     marks = {brick.label: brick.mark for brick in load(admin_client)["nodes"]["a"].bricks}
     assert marks == {"old": "", "one": "arrives", "two": "arrives"}
@@ -141,7 +141,7 @@ def test_the_board_rests_at_the_start_after_an_edit_and_at_the_end(admin_client)
     assert is_at_rest()
     services.take_step(cluster.pk)
     assert not is_at_rest()
-    services.object_create(cluster.pk, a_node("late"))
+    services.objects_apply(cluster.pk, [a_node("late")])
     assert is_at_rest()
     services.take_step(cluster.pk)
     assert not is_at_rest()

@@ -224,6 +224,6 @@ def test_a_changed_node_shows_the_pods_that_would_also_leave_without_the_edit(ad
     on_first = {"nodeSelector": {"kubernetes.io/hostname": "node-0"}}
     urgent = a_pod("urgent", "3", priority=1000, **on_first)
     cluster = create_pair_of_nodes(nodes, a_pod("victim", "3", nodeName="node-0"), urgent)
-    services.object_create(cluster.pk, a_pod("extra", "1", **on_first))
+    services.objects_apply(cluster.pk, [a_pod("extra", "1", **on_first)])
     assert count_marks(admin_client, cluster) == {("node-0", 1): 2, ("node-0", -1): 1}
     check_last_edit(admin_client, cluster)

@@ -75,7 +75,7 @@ def test_an_edit_begins_a_chapter_and_undo_takes_it_away(admin_client):
     for replicas in (1, 3):
         before_seq = services.objects_apply(cluster.pk, [a_deployment(replicas)]).first_seq - 1
         settle(cluster)
-    services.object_create(cluster.pk, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "inert"}})
+    services.objects_apply(cluster.pk, [{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "inert"}}])
     first = ["Added default/web", "web → node-0"]
     assert read_entries(admin_client) == [*first, "Scaled default/web from 1 to 3", "web ×2 → node-0"]
     services.cluster_reset(cluster.pk, before_seq)
@@ -84,8 +84,8 @@ def test_an_edit_begins_a_chapter_and_undo_takes_it_away(admin_client):
 
 def test_an_edit_has_no_second_entry_for_its_own_writes(admin_client):
     cluster = a_cluster(1, 0, 1, "demo")
-    services.object_create(cluster.pk, a_node("b"))
-    services.object_delete(cluster.pk, "Pod", "default", "run-0")
+    services.objects_apply(cluster.pk, [a_node("b")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "run-0")])
     assert [entry["tone"] for entry in fetch_list(admin_client)["entries"]] == ["edit", "edit"]
 
 
@@ -98,7 +98,7 @@ def test_a_long_chapter_stops_telling_workloads_apart(admin_client, workloads, e
 
 def test_a_frame_has_the_entries_around_its_event_and_a_push_only_those_that_changed(admin_client):
     cluster = a_cluster(1, 0, 0, "demo")
-    seqs = [services.object_create(cluster.pk, a_pod(f"p{number}", cpu="0")).last_seq for number in range(40)]
+    seqs = [services.objects_apply(cluster.pk, [a_pod(f"p{number}", cpu="0")]).last_seq for number in range(40)]
     before = fetch_frame(admin_client, "demo")
     assert (before["run_list"]["earlier"], before["run_list"]["later"]) == (8, 0)
     past = fetch_list(admin_client, at=seqs[1])
@@ -114,7 +114,7 @@ def test_gates_claims_and_a_blocked_drain_have_entries(admin_client):
     budget = an_object("policy/v1", "PodDisruptionBudget", minAvailable=1, selector={"matchLabels": {"app": "web"}})
     cluster = a_cluster(1, 0, 0, "demo", more=[*storage, budget, build_workload("web", 1)])
     settle(cluster)
-    services.object_create(cluster.pk, a_pod("db", volumes=volumes, schedulingGates=[{"name": "x"}]))
+    services.objects_apply(cluster.pk, [a_pod("db", volumes=volumes, schedulingGates=[{"name": "x"}])])
     services.objects_apply(cluster.pk, [a_pod("db", volumes=volumes)])
     settle(cluster)
     services.nodes_drain(cluster.pk, ["node-0"], ignore_budgets=False)
@@ -199,7 +199,7 @@ def test_evictions_that_a_budget_spreads_out_keep_their_turns(admin_client, repl
     budget = an_object("policy/v1", "PodDisruptionBudget", maxUnavailable=1, selector={"matchLabels": {"app": "web"}})
     cluster = a_cluster(1, 0, 0, "demo", more=[budget, build_workload("web", replicas, "100m")])
     settle(cluster)
-    services.object_create(cluster.pk, a_node("spare"))
+    services.objects_apply(cluster.pk, [a_node("spare")])
     services.nodes_drain(cluster.pk, ["node-0"], ignore_budgets=False)
     settle(cluster)
     assert read_entries(admin_client)[3:] == told
@@ -294,7 +294,7 @@ def test_a_scale_down_is_no_rollout(admin_client):
 def test_the_pods_of_a_deleted_node_are_not_evicted(admin_client):
     cluster = a_cluster(2, 0, 0, "demo", more=[build_workload("web", 2), a_pod("solo", nodeName="node-0")])
     settle(cluster)
-    services.object_delete(cluster.pk, "Node", "", "node-0")
+    services.objects_delete(cluster.pk, [("Node", "", "node-0")])
     for _ in ("forecast", "result"):
         frame = admin_client.get("/c/demo/late-frame.json", {"lean": 1}).json()["frame"]
         assert [line["place"] for line in frame["table"]["lines"]] == ["worse", "changed"]

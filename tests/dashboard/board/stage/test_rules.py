@@ -250,7 +250,9 @@ def test_a_daemon_sets_pod_lacks_what_its_controller_adds(admin_client):
     [winner] = [row["name"] for row in cycle["node_rows"]["nodes"] if row["verdict"]["state"] == "passed"]
     assert {row["verdict"]["text"] for row in cycle["node_rows"]["nodes"]} == {"passes", f"is not {winner}"}
     assert read_board(admin_client)[0] == ["DaemonSet · one on each node"]
-    services.object_create(cluster.pk, a_node("tainted") | {"spec": {"taints": [{"key": "k", "effect": "NoSchedule"}]}})
+    services.objects_apply(
+        cluster.pk, [a_node("tainted") | {"spec": {"taints": [{"key": "k", "effect": "NoSchedule"}]}}]
+    )
     settle(cluster)
     assert read_board(admin_client)[0] == ["DaemonSet · one on each eligible node"]
     surge = {"updateStrategy": {"rollingUpdate": {"maxSurge": "100%", "maxUnavailable": 0}}}
@@ -273,7 +275,7 @@ def test_a_line_at_rest_has_its_spread_and_its_budget(admin_client, more_nodes, 
     budget = an_object(
         "policy/v1", "PodDisruptionBudget", "web", spec={"selector": WEB["labelSelector"], "minAvailable": 2}
     )
-    services.object_create(cluster.pk, budget)
+    services.objects_apply(cluster.pk, [budget])
     assert read_board(admin_client)[0] == [
         f"Deployment · requires spread by zone (maxSkew 1): {counts} · budget: 2 of 3 must stay"
     ]
@@ -303,7 +305,7 @@ def test_a_local_volume_is_on_its_row_and_its_claim_says_what_it_waits_for(admin
     cluster = create_cluster(a_node("other"), *storage, controllers=True)
     assert read_board(admin_client) == ([], {"node": [], "other": ["volume local"]})
     assert fetch(admin_client)["stage"]["unused_claims"] == ["claim data waits for a pod"]
-    services.object_create(cluster.pk, a_pod("db", **DATA))
+    services.objects_apply(cluster.pk, [a_pod("db", **DATA)])
     assert read_board(admin_client)[0] == ["Pod · claim data: waits until its pod has a node"]
     assert fetch(admin_client)["stage"]["unused_claims"] == []
     settle(cluster)
@@ -351,7 +353,7 @@ def test_the_board_says_when_its_dump_is_partial(admin_client, tmp_path):
     cluster_import("whole", [Source(nodes.name, nodes)])
     assert "Partial dump" not in fetch_status_text(admin_client, "whole")
     cluster = cluster_import("part", [Source(path.name, path) for path in (nodes, controllers)]).cluster
-    services.object_create(cluster.pk, a_pod("web"))
+    services.objects_apply(cluster.pk, [a_pod("web")])
     text = fetch_status_text(admin_client, "part")
     assert "Partial dump" in text
     assert "Input This is the output of kubectl cluster-info dump." in text

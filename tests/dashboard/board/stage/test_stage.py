@@ -49,7 +49,7 @@ def test_the_nodes_nearest_to_fitting_fill_the_dock(admin_client, nodes):
 def test_added_nodes_go_last_in_the_order_of_their_arrival(admin_client):
     cluster = a_cluster(2, 0, 0, "demo")
     for name in "ba":
-        services.object_create(cluster.pk, a_node(name, zone="zone-0"))
+        services.objects_apply(cluster.pk, [a_node(name, zone="zone-0")])
     assert [row["name"] for row in fetch(admin_client)["stage"]["nodes"]] == ["node-0", "node-1", "b", "a"]
 
 
@@ -77,7 +77,7 @@ def test_a_run_rests_on_a_waiting_pod_else_the_nodes_after_harm_else_the_last_pl
     frame = play_edit(a_pod("huge", cpu="9"), a_pod("small", cpu="0"))
     assert (frame["cycle"], frame["stage"]["waiting"]["pod"]) == (None, "default/huge")
     assert [row["verdict"]["text"] for row in frame["preview"]["nodes"]] == ["lacks 8 cpu"]
-    services.object_delete(cluster.pk, "Pod", "default", "huge")
+    services.objects_delete(cluster.pk, [("Pod", "default", "huge")])
     frame = play_edit(a_pod("urgent", cpu="3", priority=9))
     assert (frame["cycle"], frame["preview"], frame["stage"]["now"]["arrived"]) == (None, None, ["default/urgent"])
     assert list_departures(frame) == [("node-0", ["default/a"], "preempted by `default/urgent`")]
@@ -95,7 +95,7 @@ def test_a_cycle_is_not_shown_beside_nodes_that_have_changed(admin_client):
     play(cluster)
     assert describe(fetch(admin_client))[1] == "bound"
     for pod in list(cluster.pods.all()):
-        services.object_delete(cluster.pk, "Pod", "default", pod.name, grace_period_seconds=30)
+        services.objects_delete(cluster.pk, [("Pod", "default", pod.name)], grace_period_seconds=30)
     play(cluster)
     frame = fetch(admin_client)
     assert (frame["cycle"], [cause for _, _, cause in list_departures(frame)]) == (None, ["deleted"] * 2)
@@ -172,8 +172,8 @@ def test_a_selected_pod_shows_its_cycle_or_its_filters_now(admin_client):
         assert describe(frame) == ("web-1", "bound", False)
     assert select(admin_client, "web-2")["preview"]["attempt"]["passed"] == 2
     assert select(admin_client, "web-2", hide=1)["preview"] is None
-    services.object_delete(cluster.pk, "Pod", "default", "web-0")
-    services.object_create(cluster.pk, a_pod("web-0", nodeName="node-0"))
+    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")])
+    services.objects_apply(cluster.pk, [a_pod("web-0", nodeName="node-0")])
     assert select(admin_client, "web-0")["cycle"] is None
 
 
@@ -214,7 +214,7 @@ def test_edits_that_affect_no_pod_start_no_run(admin_client):
     start_seq = services.nodes_cordon(cluster.pk, ["node-0"]).last_seq
     services.cycle_step(cluster.pk)
     for number in range(21):  # more than the menu lists
-        services.object_create(cluster.pk, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": f"s{number}"}})
+        services.objects_apply(cluster.pk, [{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": f"s{number}"}}])
     frame = fetch(admin_client)
     assert (frame["stage"]["start_seq"], frame["timeline"]["placed"]) == (start_seq, 1)
 
@@ -235,7 +235,7 @@ def test_a_run_without_a_cycle_rests_on_its_result_beside_the_workloads_rules(ad
 def test_a_bar_has_its_largest_pods_first_and_new_ones_last(admin_client):
     pods = [a_pod(name, cpu, nodeName="node-0") for name, cpu in (("a", "100m"), ("b", "1"), ("c", "500m"))]
     cluster = a_cluster(1, 0, 0, "demo", more=pods)
-    services.object_create(cluster.pk, a_pod("new", "2"))
+    services.objects_apply(cluster.pk, [a_pod("new", "2")])
     play(cluster)
     [row] = fetch(admin_client)["stage"]["nodes"]
     assert [pod["key"].removeprefix("default/") for pod in row["bar"]["pods"]] == ["b", "c", "a", "new"]

@@ -75,7 +75,7 @@ def test_a_second_edit_moves_no_node_and_keeps_the_marks_of_the_first(admin_clie
     take_steps(cluster, 3)
     first = read_picture(fetch_late_frame(admin_client, "outage")["picture"])["nodes"]
     pod = cluster.pods.filter(name__startswith="checkout").exclude(node_name="").first()
-    services.object_delete(cluster.pk, "Pod", pod.namespace, pod.name)
+    services.objects_delete(cluster.pk, [("Pod", pod.namespace, pod.name)])
     second = fetch_late_frame(admin_client, "outage")
     assert list(read_picture(second["picture"])["nodes"])[: len(first)] == list(first)
     assert "ip-10-0-6-103.ec2.internal" in first
@@ -192,7 +192,7 @@ def test_undo_returns_to_the_result_of_the_earlier_edits_and_simulates_nothing(a
 def test_the_stage_explains_none_of_several_changed_workloads(admin_client):
     cluster = create_settled()
     services.objects_apply(cluster.pk, [build_workload("late", 1, kind="StatefulSet")])
-    services.object_delete(cluster.pk, "Pod", "default", cluster.pods.first().name)
+    services.objects_delete(cluster.pk, [("Pod", "default", cluster.pods.first().name)])
     services.objects_apply(cluster.pk, [build_workload("late", 3, kind="StatefulSet")])
     finish_run(cluster)
     frame = fetch_late_frame(admin_client, "demo")

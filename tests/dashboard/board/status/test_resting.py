@@ -84,7 +84,7 @@ def test_the_note_leaves_a_partial_dump_to_its_marker(admin_client, tmp_path):
     nodes.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": [*ZONED, *BUSY]}))
     controllers.write_text(json.dumps({"apiVersion": "v1", "kind": "ReplicationControllerList", "items": []}))
     cluster = cluster_import("test", [Source(path.name, path) for path in (nodes, controllers)]).cluster
-    services.object_create(cluster.pk, a_pod("web"))
+    services.objects_apply(cluster.pk, [a_pod("web")])
     fetch_late_frame(admin_client, "test")
     sentence, note = read_line(admin_client)
     assert "a real cluster may differ" in sentence

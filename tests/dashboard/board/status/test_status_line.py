@@ -44,16 +44,16 @@ def list_markers(markup, start, end):
 
 
 def add_huge_pod(cluster):
-    services.object_create(cluster.pk, a_pod("huge", cpu="900"))
+    services.objects_apply(cluster.pk, [a_pod("huge", cpu="900")])
 
 
 def add_foreign_pod(cluster):
-    services.object_create(cluster.pk, a_pod("train", schedulerName="volcano"))
+    services.objects_apply(cluster.pk, [a_pod("train", schedulerName="volcano")])
 
 
 def add_endless_edit(cluster, monkeypatch):
     monkeypatch.setattr(forecasts, "MAX_STEPS", 1)
-    services.object_create(cluster.pk, a_pod("late"))
+    services.objects_apply(cluster.pk, [a_pod("late")])
 
 
 def skip_an_edit(cluster):
@@ -112,7 +112,7 @@ def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monk
 @pytest.mark.sweep
 @pytest.mark.parametrize(("cpu", "note"), [("900", "Edit 1: Added default/new. "), ("1m", "Next: ")])
 def test_a_marker_in_the_past_comes_with_the_outcome_of_its_edit(cluster, admin_client, cpu, note):
-    edited = services.object_create(cluster.pk, a_pod("new", cpu=cpu)).last_seq
+    edited = services.objects_apply(cluster.pk, [a_pod("new", cpu=cpu)]).last_seq
     load_line(admin_client)
     finish_run(cluster)
     assert read_text(load_line(admin_client, at=edited), r'id="status-note"[^>]*>(.*?)</p>').startswith(note)
@@ -189,7 +189,7 @@ def test_the_end_does_not_repeat_the_heading_of_a_workloads_page(admin_client):
 
 
 def strand_a_pod(cluster):
-    services.object_create(cluster.pk, a_pod("stray", nodeName="gone"))
+    services.objects_apply(cluster.pk, [a_pod("stray", nodeName="gone")])
 
 
 def take_a_node_down(cluster):
@@ -266,7 +266,7 @@ def test_the_forecast_the_end_and_the_admin_count_the_same_pending_pods(admin_cl
     leaving["metadata"] |= {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["example.org/wait"]}
     waiting = [a_pod("train", schedulerName="volcano"), a_pod("huge", cpu="900"), a_pod("vast", cpu="900"), leaving]
     cluster = a_cluster(2, 0, 0, name="test", more=waiting)
-    services.object_create(cluster.pk, a_pod("late"))
+    services.objects_apply(cluster.pk, [a_pod("late")])
     assert "3 pods in all would stay Pending" in load_line(admin_client)
     finish_run(cluster)
     line = load_line(admin_client)
@@ -277,7 +277,7 @@ def test_the_forecast_the_end_and_the_admin_count_the_same_pending_pods(admin_cl
 def test_the_good_news_of_a_try_never_pushes_a_problem_out_of_the_line(cluster, admin_client):
     add_huge_pod(cluster)
     begin_change(cluster)
-    edit = services.object_create(cluster.pk, a_pod("late"))
+    edit = services.objects_apply(cluster.pk, [a_pod("late")])
     purpose = Purpose(targets=(Target(("Pod", "default", "late"), "default/late"),))
     cluster.edits.filter(first_seq=edit.first_seq).update(purpose=msgspec.to_builtins(purpose))
     finish_run(cluster)
@@ -327,7 +327,7 @@ def test_a_deletion_is_past_and_the_next_line_says_why_a_pod_woke(admin_client):
     cluster = a_cluster(1, 0, 0, name="test", more=[a_pod(name, cpu="3") for name in "ab"])
     for _ in range(2):
         services.take_step(cluster.pk)
-    services.object_delete(cluster.pk, "Pod", "default", "a")
+    services.objects_delete(cluster.pk, [("Pod", "default", "a")])
     line = load_line(admin_client)
     assert read_sentence(line) == "Deleted default/a. default/b would go to node-0."
     assert read_note(line) == "Next: default/b, before its backoff ends, because ActiveQ is empty."

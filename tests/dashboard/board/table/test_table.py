@@ -73,7 +73,7 @@ def test_two_waiting_workloads_each_have_their_own_cause(admin_client, spare, ve
 
 def test_the_order_is_worse_changed_troubled_gone_and_unchanged(admin_client):
     cluster = create_cluster(*map(build_workload, "abc", [1, 1, 1]), build_workload("d", 1, "99"))
-    services.object_delete(cluster.pk, "Deployment", "default", "b")
+    services.objects_delete(cluster.pk, [("Deployment", "default", "b")])
     for frame in play_edit(admin_client, cluster, build_workload("c", 2), a_pod("e", cpu="99")):
         places = [(line["label"], line["place"]) for line in frame["table"]["lines"]]
         assert places == [("e", "worse"), ("c", "changed"), ("d", "troubled"), ("b", "gone"), ("a", "unchanged")]
@@ -222,7 +222,7 @@ def test_a_quota_is_marked_once_it_has_reached_a_limit(admin_client):
 
 def test_what_is_gone_keeps_its_line_but_is_not_counted(admin_client):
     cluster = create_cluster(a_pod("stays"), a_pod("goes"))
-    services.object_delete(cluster.pk, "Pod", "default", "goes")
+    services.objects_delete(cluster.pk, [("Pod", "default", "goes")])
     finish_run(cluster)
     table = fetch_late_frame(admin_client, "demo")["table"]
     assert ([line["label"] for line in table["lines"]], table["bare_pods"]) == (["goes", "stays"], 1)

@@ -1,1 +1,0 @@
-"""Code that only the Python names and routes of earlier releases need."""

@@ -1,3 +1,0 @@
-"""Types of a 0.1.0 import path that plugins use. At run time `scheduler.aliases` provides it."""
-
-from scheduler.engine.framework.scale import default_scale as default_scale

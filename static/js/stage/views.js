@@ -1,3 +1,0 @@
-// @ts-check
-// The manual of a release names this path.
-export * from '../board/stage/views.js';
