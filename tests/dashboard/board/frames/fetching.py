@@ -10,7 +10,7 @@ from django.utils.html import strip_tags
 
 
 def fetch(client, route="frame", *, name="demo", **query):
-    response = client.get(f"/c/{name}/{route}.json", {"path": f"/c/{name}/", "lean": 1, **query})
+    response = client.get(f"/c/{name}/{route}.json", {"path": f"/c/{name}/", **query})
     assert response.status_code == 200, response.status_code
     return response.json()["frame"]
 

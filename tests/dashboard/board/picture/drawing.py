@@ -31,9 +31,7 @@ def build_workload(name, replicas, cpu="500m", kind="Deployment", **spec):
 
 
 def read_picture(picture):
-    texts = {
-        name: " ".join(strip_tags(picture[name]).split()) for name in ("legend", "confined", "harmed", "workloads")
-    }
+    texts = {name: " ".join(strip_tags(picture[name]).split()) for name in ("legend", "confined")}
     return picture | texts | {"nodes": read_drawn_nodes(" ".join(line for (line,) in picture["nodes"]))}
 
 
