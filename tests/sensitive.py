@@ -2,7 +2,7 @@
 
 import json
 
-from scheduler.manifests.sensitive import LAST_APPLIED
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from tests.scheduler.builders import a_node, a_pod
 
 CANARY = "canary"

@@ -1,7 +1,6 @@
 """Stores each of two clusters that differ only in sensitive values, and observes it as a user."""
 
 import pytest
-from dashboard.compat import tiles
 from django.db import transaction
 from django.test import Client
 
@@ -43,8 +42,7 @@ def observe_twins(build, observe):
     """Each twin gets the same name and, on SQLite, the same row numbers."""
     observations = []
     for secret in (FIRST, SECOND):
-        for presenter in (node_rows, tiles):  # they keep the colours that an earlier cluster of this number gave out
-            presenter._cache.clear()
+        node_rows._cache.clear()  # it keeps the colours that an earlier cluster of this number gave out
         with transaction.atomic():
             observations.append(observe(create_cluster(build(secret))))
             transaction.set_rollback(True)
