@@ -195,7 +195,7 @@ def _report(ours: _Side, baseline: _Side | None = None) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("baseline", nargs="?", help="directory or git revision of 0.6.0 or later")
+    parser.add_argument("baseline", nargs="?", help="directory or git revision of 0.7.0 or later")
     parser.add_argument("nodes", nargs="*", type=int, default=[8, 30, 1_000])
     parser.add_argument("--only-steps", action="store_true", help="measure steps and runs, but no visit or selection")
     options = parser.parse_intermixed_args()

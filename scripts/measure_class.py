@@ -209,7 +209,7 @@ def _build_parser() -> argparse.ArgumentParser:
     parser.add_argument("--rounds", type=int, default=2)
     parser.add_argument("--pause", type=float, default=7.5, help="mean seconds between actions (default: %(default)s)")
     parser.add_argument("--web-processes", type=int, default=1, metavar="N")
-    parser.add_argument("--checkout", default=str(ROOT), help="directory or git revision of 0.6.0 or later")
+    parser.add_argument("--checkout", default=str(ROOT), help="directory or git revision of 0.7.0 or later")
     parser.add_argument("--count", action="store_true", help="count the web processes' calls, which slows them")
     parser.add_argument("--top", type=int, default=0, metavar="N", help="count, and list where most calls went")
     return parser

@@ -28,7 +28,7 @@ PENDING = 2_000
 _EXAMPLE = ROOT / "docs/examples/cluster.yaml"
 _STEPS = """
 from scheduler.models import Cluster
-from scheduler.services.steps import take_step
+from scheduler.services import take_step
 cluster_id = Cluster.objects.get(name="measured").pk
 for _ in range(500):
     take_step(cluster_id)

@@ -156,7 +156,7 @@ class Visitor:
     def first_look(self) -> dict[str, float]:
         """Load the board and then its frame twice, and return the seconds that each request took."""
         taken = {}
-        for name, path in (("board", "/"), ("state", "/frame.json?lean=1"), ("state_again", "/frame.json?lean=1")):
+        for name, path in (("board", "/"), ("state", "/frame.json"), ("state_again", "/frame.json")):
             began = time.monotonic()
             self.get(f"/c/{NAME}{path}")
             taken[name] = round(time.monotonic() - began, 2)

@@ -222,9 +222,7 @@ def opened(page: Any, site: str, cluster_id: int, count: int) -> dict[str, Any]:
         "pod_page_ms": loads(
             page, [f"{site}/c/{CLUSTER}/pods/{'/'.join(key)}/" for key in draw.sample(keys, min(count, len(keys)))]
         ),
-        "back_ms": loads(
-            page, [f"{site}/c/{CLUSTER}/frame.json?lean=1&at={cluster.seq - back - at * 13}" for at in range(3)]
-        ),
+        "back_ms": loads(page, [f"{site}/c/{CLUSTER}/frame.json?at={cluster.seq - back - at * 13}" for at in range(3)]),
         "head_ms": loads(page, [f"{site}/c/{CLUSTER}/"]),
     }
 

@@ -9,6 +9,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from django.core.management import call_command
+
 if not __package__:  # run by its path
     sys.path[0] = str(Path(__file__).resolve().parents[1])
 
@@ -27,6 +29,7 @@ MAP_MS, REDUCE_MS, PHASE_MS = 2.4, 0.6, 0.12
 
 def main() -> None:
     with temporary_site():
+        call_command("collectstatic", verbosity=0, interactive=False)  # a frame's HTML has icons
         for name, record in (("patterns.json", sample), ("united.json", united)):
             text = json.dumps(record(), indent=1, ensure_ascii=False)
             (OUT / name).write_text(text + "\n")
@@ -62,8 +65,6 @@ def united() -> dict[str, Any]:
 
 def sample() -> dict[str, Any]:
     """Step a small cluster, and return the sample payloads of its board, queue, cycles and score details."""
-    from dashboard.compat.board_state import board_state
-
     from scheduler import services
     from scheduler.engine.settings import Settings
     from scheduler.models import Cluster
@@ -73,31 +74,29 @@ def sample() -> dict[str, Any]:
     for _ in range(9):
         services.cycle_step(pk)
     cluster = Cluster.objects.get(pk=pk)
-    board = dict(board_state(cluster))
-    board["cycle"] = timed(board["cycle"])
+    frame = _present_board(cluster)
+    board = {"cluster": frame["cluster"], "lanes": frame["lanes"], "cycle": timed(dict(frame["cycle"]))}
     cycles, numbers = cycles_of(cluster)
     details = details_of(cluster, numbers["placed"], cycles)
-    parts = {"board": board, "table": _record_table(cluster), **queue_of(cluster), "cycles": cycles, **details}
+    parts = {"board": board, "table": frame["table"], **queue_of(cluster), "cycles": cycles, **details}
     return parts | {"classic_rows": _record_classic()}
 
 
-def _record_table(cluster: Any) -> Any:
+def _present_board(cluster: Any) -> Any:
     from dashboard.board.frames.presenters import FramePresenter
     from dashboard.board.frames.schemas import Rights, View
 
-    return FramePresenter(cluster, View("board"), Rights(), is_lean=True).list_workloads()
+    return FramePresenter(cluster, View("board"), Rights()).present()
 
 
 def _record_classic() -> Any:
-    from dashboard.compat.board_state import board_state
-
     from scheduler import services
     from scheduler.services.loading.imports import DEMOS
 
     cluster = DEMOS["classic"]()
     services.cycle_step(cluster.pk)
     cluster.refresh_from_db()
-    return timed(dict(board_state(cluster)["cycle"] or {}))["node_rows"]
+    return timed(dict(_present_board(cluster)["cycle"]))["node_rows"]
 
 
 def cycles_of(cluster: Any) -> tuple[dict[str, Any], dict[str, int]]:

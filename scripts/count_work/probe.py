@@ -22,8 +22,8 @@ _FRAMES = 24  # enough for each kind of step to count alike, wherever they begin
 
 
 def _create_demo(demo: str, name: str) -> Any:
-    """Create a cluster from a demo, through the module name that older checkouts have too."""
-    return import_module("scheduler.services.imports").DEMOS[demo](name)
+    """Create a cluster from a demo, through a module that a baseline has too."""
+    return import_module("scheduler.management.bootstrap").DEMOS[demo](name)
 
 
 def _prepare_import(nodes: int) -> _Action:
@@ -81,7 +81,7 @@ def _prepare_frames(steps: int) -> _Action:
 
     def present(row: Cluster) -> object:
         presenter = FramePresenter(row, View("board"), Rights())
-        presenter.is_lean = True  # as for a page; a baseline may lack the argument
+        presenter.is_lean = True  # without it, a baseline of 0.9.0 adds parts that no page draws
         return presenter.present()
 
     present(rows.popleft())

@@ -142,7 +142,7 @@ def _measure_run(server: Server, meter: Meter, name: str) -> Work:
     warm_up, *boards = (Board(server, one) for one in _create_demos(server, "", name, _RUNS))
     run(warm_up)
     work = meter.measure(lambda: list(map(run, boards)))
-    if any(board.get("state.json").json()["cluster"]["wanted"] != "paused" for board in boards):
+    if any(board.get("frame.json").json()["frame"]["cluster"]["wanted"] != "paused" for board in boards):
         raise RuntimeError("The server fell quiet before the run had ended.")
     return work.scale(1 / _RUNS)
 
@@ -152,9 +152,9 @@ def _measure_forecast(server: Server, meter: Meter, name: str, nodes: int) -> Wo
     server.run_command("import-cluster", name, file={"kind": "List", "items": objects})
     board = Board(server, name)
     board.send("cordon", node="node-0011")
-    board.get("status/wait/")
+    board.get("late-frame.json", page="quiet")
     board.send("cordon", node="node-0012")
-    return _require_forecast(meter.measure(lambda: board.get("status/wait/")))
+    return _require_forecast(meter.measure(lambda: board.get("late-frame.json", page="quiet")))
 
 
 def _require_forecast(work: Work) -> Work:

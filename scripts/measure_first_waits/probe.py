@@ -1,4 +1,4 @@
-"""Prints the CPU seconds of one process's work. It also runs in older checkouts, so it uses only released names.
+"""Prints the CPU seconds of one process's work. It also runs in a baseline, so it uses only names that one has too.
 
 Everything is done with a small cluster first, which loads the modules and templates.
 """
@@ -44,15 +44,15 @@ def _serve_cluster(name: str) -> None:
     from scheduler import services
     from scheduler.models import Cluster
 
-    create_api_token = import_module("scheduler.services.tokens").create_api_token
+    create_api_token = import_module("scheduler.management.commands.token").create_api_token
     browser, user, cluster = Client(SERVER_NAME="localhost"), User.objects.get(), Cluster.objects.get(name=name)
     browser.force_login(user)
     with _measure("First board"):
-        for path in ("", "status/", "run.json"):
+        for path in ("", "frame.json"):
             assert browser.get(f"/c/{name}/{path}").status_code == 200
     services.nodes_cordon(cluster.pk, ["node-0007"])
     with _measure("First forecast"):
-        assert " would " in browser.get(f"/c/{name}/status/wait/").text
+        assert " would " in browser.get(f"/c/{name}/late-frame.json?page=quiet").text
     headers = {
         "authorization": f"Bearer {create_api_token(user, name, cluster=cluster)[1]}",
         "accept": "application/json;as=Table;v=v1;g=meta.k8s.io",

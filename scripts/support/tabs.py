@@ -1,6 +1,6 @@
 """Imitates an open page, where real browsers would take the CPU from the server. A tab paints in no time.
 
-tests/browser/test_imitated_board.py compares `FrameTab` with the real board.
+tests/browser/test_imitated_board.py compares `Tab` with the real board.
 """
 
 import json
@@ -22,10 +22,6 @@ from scripts.support.processes import PATIENCE_SECONDS
 _MAX_ATTEMPTS = 6  # as in static/js/retry.js
 _Json = dict[str, Any]
 _LATE_RETRY_SECONDS = 1  # POLL_MS of live.js
-# As in 0.6.0: status-line.js, status-view.js, parts.js and run-lanes.js.
-_STATUS_DELAY, _PROGRESS_SECONDS, _PARTS_SECONDS = 0.08, 1, 0.8
-_MAX_SHARING_NODES, _MAX_SHARING_PODS = 24, 200
-_LEAST_REST, _LONGEST_REST, _REST_FACTOR = 0.5, 5, 10
 
 
 def _read_script(page: str, name: str) -> _Json:
@@ -38,13 +34,14 @@ class _ClosedError(Exception):
 
 
 class Tab:
-    """One page of a cluster. `kind` is as in view.js. Its threads take turns, as a page's scripts do."""
+    """One page of a cluster. `kind` is as in view.js. Its threads take turns, as a page's scripts do.
 
-    _SOCKET_PATH: str
+    It gets frames over the socket, and fetches their simulations, as live.js does.
+    """
 
     def __init__(self, http: requests.Session, site: str, name: str, path: str = "", kind: str = "board") -> None:
         self._http, self._base, self._path, self._kind = http, f"{site}/c/{name}/", path, kind
-        self._socket_url = f"ws{site.removeprefix('http')}/ws/c/{name}/{self._SOCKET_PATH}"
+        self._socket_url = f"ws{site.removeprefix('http')}/ws/c/{name}/frames/"
         self._address = urlsplit(self._base + path)
         self._turn = threading.Condition(threading.Lock())
         self._is_closed = False
@@ -97,15 +94,6 @@ class Tab:
         with self._turn:
             self._move(to)
             self._turn.notify_all()
-
-    def _start(self, page: str) -> None:
-        raise NotImplementedError
-
-    def _receive(self, message: _Json) -> None:
-        raise NotImplementedError
-
-    def _move(self, to: str) -> None:
-        raise NotImplementedError
 
     def _is_running(self) -> bool:
         return not self.at and self.cluster["wanted"] == "running"
@@ -176,12 +164,6 @@ class Tab:
         self._panels.append(is_stale)
         self._start_thread(follow)
 
-
-class FrameTab(Tab):
-    """Gets frames over the socket, and fetches their simulations, as live.js does."""
-
-    _SOCKET_PATH = "frames/"
-
     def _start(self, page: str) -> None:
         self._view_id = 0
         self._show({"cluster": self.cluster} | _read_script(page, "frame"))
@@ -190,16 +172,8 @@ class FrameTab(Tab):
 
     def _build_query(self, **more: str) -> str:
         position = {"at": self.at} if self.at else {}
-        return urlencode(
-            {
-                "page": self._kind,
-                "path": self._address.path,
-                "lean": 1,
-                **position,
-                "after": self.cluster["seq"],
-                **more,
-            }
-        )
+        view = {"page": self._kind, "path": self._address.path, **position, "after": self.cluster["seq"]}
+        return urlencode(view | more)
 
     def _subscribe(self) -> None:
         self._view_id += 1
@@ -239,136 +213,13 @@ class FrameTab(Tab):
         self._subscribe()
 
 
-class _StatusTab(Tab):
-    """A page of 0.6.0, with its lanes closed. It gets news over the socket, and then each panel fetches its own part.
+class _LeanTab(Tab):
+    """A page of 0.9.0, as a baseline. Its server would otherwise add parts that no page draws."""
 
-    On a small cluster `status/` brings those parts too, but the panels do not wait long for it.
-    """
-
-    _SOCKET_PATH = "?marks=0"
-
-    def _start(self, page: str) -> None:
-        state = _read_script(page, "state")
-        self.cluster, self._has_rows = state.get("cluster", self.cluster), bool(state.get("step_rows"))
-        self._status_seq = self._lanes_seq = self._forecast_seq = self._awaited_seq = 0
-        self._edits_seq, self._lanes_rest, self._shows_progress = self.cluster["seq"], _LEAST_REST, False
-        self._parts: _Json = {}
-        self._picture = self._locate_picture() if _read_script(page, "first-picture") else ""
-        self._send(type="ack", seq=self.cluster["seq"])
-        self._add_panel(self._is_status_stale, self._load_status)
-        self._add_panel(lambda: self._awaited_seq, self._load_forecast)
-        self._add_panel(lambda: self._awaited_seq and self._shows_progress, self._load_progress)
-        self._add_panel(lambda: self._edits_seq != self._get_paused_seq(), self._load_edits)
-        self._add_panel(self._is_picture_stale, self._load_picture)
-        if self._kind != "quiet":
-            self._add_panel(lambda: self._lanes_seq != self.cluster["seq"], self._load_lanes)
-
-    def _receive(self, message: _Json) -> None:
-        if message["type"] == "news" and not self.at:
-            self.cluster = message["state"]["cluster"]
-            self.framed.append((time.monotonic(), self.cluster["seq"]))
-            self._has_rows = bool(message["state"].get("step_rows", self._has_rows))
-        if self._is_running():
-            self._status_seq = self._awaited_seq = 0
-        self._send(type="ack")
-
-    def _move(self, to: str) -> None:
-        self.at = self._get(self._locate("position.json", to=to)).json()["at"]
-        self.cluster = self._get(self._locate("state.json")).json()["cluster"]
-
-    def _get_paused_seq(self) -> int:
-        return 0 if self._is_running() else self.cluster["seq"]
-
-    def _locate(self, path: str, **query: object) -> str:
-        return f"{path}?{urlencode(query | ({'at': self.at} if self.at else {}), doseq=True)}"
-
-    def _locate_status(self, path: str, parts: list[str]) -> str:
-        page = "quiet" if self._kind == "quiet" else "lanes"
-        return self._locate(path, **{"with": parts}, page=page, next=self._address.path)
-
-    def _locate_picture(self) -> str:
-        """Return "" if the page shows none."""
-        seq = self._get_paused_seq()
-        if not seq or self._kind != "board" or self.at:
-            return ""
-        if seq == self._forecast_seq:
-            return f"edits/forecast/bricks.json?at={seq}"
-        return f"bricks.json?at={seq}" if self.cluster["is_at_rest"] else ""
-
-    def _is_status_stale(self) -> bool:
-        return not self._is_running() and self._status_seq != self.cluster["seq"]
-
-    def _is_picture_stale(self) -> bool:
-        return self._locate_picture() not in ("", self._picture)
-
-    def _shares_request(self) -> bool:
-        if self._kind != "board":
-            return False
-        return self.cluster["node_count"] <= _MAX_SHARING_NODES and self.cluster["pod_count"] <= _MAX_SHARING_PODS
-
-    def _list_parts(self) -> list[str]:
-        if not self._shares_request():
-            return []
-        parts = [f"bricks.json?at={self.cluster['seq']}"] if self._is_picture_stale() else []
-        if self._has_rows and not self.at:
-            parts.append(f"edits/forecast/bricks.json?at={self.cluster['seq']}")
-        return [*parts, self._locate("run.json", strip=1), self._locate("edits/", next=self._address.path)]
-
-    def _load_status(self) -> None:
-        self._wait(self._is_running, _STATUS_DELAY)
-        if seq := self._get_paused_seq():
-            self._awaited_seq = 0
-            page = self._get(self._locate_status("status/", self._list_parts())).text
-            if not self._is_running():
-                self._show_status(page, seq)
-
-    def _load_forecast(self) -> None:
-        seq = self._awaited_seq
-        page = self._get(self._locate_status("status/wait/", self._list_parts())).text
-        if self._awaited_seq == seq:
-            self._show_status(page.replace("data-awaits-forecast", ""), seq)  # it is asked for only once
-            self._edits_seq = 0
-
-    def _load_progress(self) -> None:
-        if not self._wait(lambda: not self._awaited_seq, _PROGRESS_SECONDS):
-            self._start_thread(lambda: self._get(self._locate_status("status/", [])))
-
-    def _show_status(self, page: str, seq: int) -> None:
-        self._status_seq, self._parts = seq, _read_script(page, "status-parts")
-        self._forecast_seq = int(re.findall(r'data-drawn-seq="(\d+)"', page)[0])
-        self._awaited_seq = seq if "data-awaits-forecast" in page else 0
-        self._shows_progress = "data-awaits-forecast aria-busy" in page
-        if not self._awaited_seq:
-            self.drawn.append((time.monotonic(), seq))
-
-    def _wait_for_parts(self) -> None:
-        if self._shares_request():
-            self._wait(lambda: not self._is_status_stale(), _PARTS_SECONDS)
-
-    def _read_part(self, address: str) -> None:
-        if self._status_seq != self.cluster["seq"] or address not in self._parts:
-            self._get(address)
-
-    def _load_edits(self) -> None:
-        self._edits_seq = self._get_paused_seq()
-        self._wait_for_parts()
-        self._read_part(self._locate("edits/", next=self._address.path))
-
-    def _load_picture(self) -> None:
-        self._wait_for_parts()
-        self._picture = self._locate_picture()
-        if self._picture:
-            self._read_part(self._picture)
-
-    def _load_lanes(self) -> None:
-        deadline = time.monotonic() + _PARTS_SECONDS
-        self._wait(lambda: not self._is_running(), self._lanes_rest)
-        self._wait(lambda: not self._is_status_stale(), deadline - time.monotonic())
-        self._lanes_seq, began = self.cluster["seq"], time.monotonic()
-        self._read_part(self._locate("run.json", strip=1))
-        self._lanes_rest = min(_LONGEST_REST, max(_LEAST_REST, _REST_FACTOR * (time.monotonic() - began)))
+    def _build_query(self, **more: str) -> str:
+        return super()._build_query(lean="1", **more)
 
 
 def choose_tab(checkout: Path) -> type[Tab]:
-    """Return the imitation of the pages of a checkout of 0.6.0 or later."""
-    return FrameTab if any((checkout / "static/js").rglob("frame-socket.js")) else _StatusTab
+    """Return the imitation of the pages of a checkout of 0.7.0 or later."""
+    return _LeanTab if any("'lean'" in path.read_text() for path in (checkout / "static/js").rglob("view.js")) else Tab

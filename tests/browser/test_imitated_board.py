@@ -8,7 +8,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.services.loading.imports import DEMOS
 from scripts.support.processes import wait_until
-from scripts.support.tabs import FrameTab
+from scripts.support.tabs import Tab
 from tests.browser.conftest import elsewhere
 
 SETTLED = """(seq) => {
@@ -31,7 +31,7 @@ def test_an_edit_and_back_send_the_same_requests_and_subscriptions(site, writer,
     http = requests.Session()
     http.trust_env = False
     http.cookies.update({cookie["name"]: cookie["value"] for cookie in visitor.context.cookies()})
-    with http, FrameTab(http, site.url, "imitated").open() as tab:
+    with http, Tab(http, site.url, "imitated").open() as tab:
         play("imitated", lambda seq: wait_until(lambda: tab.is_settled(seq), patience=30))
         tab.move("back")
 

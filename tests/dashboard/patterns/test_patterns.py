@@ -2,11 +2,11 @@
 
 import pytest
 
+from dashboard.board.schemas import ClusterState
 from dashboard.board.table.schemas import WorkloadTable
-from dashboard.compat.board_schemas import BoardState
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.patterns.views import load_samples
-from dashboard.queue.schemas import Diagram, Flow, QueueRules
+from dashboard.queue.schemas import Diagram, Flow, Lane, QueueRules
 from tests.dashboard.shapes import faults
 
 ANEW = "run scripts/record_patterns.py: a payload has changed"
@@ -16,7 +16,9 @@ CYCLES = [(f"cycles.{name}", CycleView) for name in ("placed", "tied", "refused"
 @pytest.mark.parametrize(
     ("path", "shape"),
     [
-        ("board", BoardState),
+        ("board.cluster", ClusterState),
+        ("board.lanes", list[Lane]),
+        ("board.cycle", CycleView),
         ("table", WorkloadTable),
         ("flow", Flow),
         ("diagram", Diagram),
