@@ -1,4 +1,4 @@
-"""The base of the WebSocket consumers that follow a cluster. Pages use the one in `dashboard/board/frames/`."""
+"""A WebSocket's connection to a cluster: access, polling and closing. `frames/consumers.py` sends the frames."""
 
 import asyncio
 import json
@@ -33,7 +33,6 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     feed: Feed | None = None
     viewer: Viewer | None = None
     group = channel_name = ""
-    _ends_with_login = False  # whether a logout closes the socket, even where a visitor may read
 
     def __init__(self) -> None:
         super().__init__()
@@ -160,15 +159,16 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             self.seen = seen
 
     def _is_outdated(self, status: Status) -> bool:
-        """Return whether the client needs an update although the cluster's head is the same. The default is False."""
-        return False
+        """Return whether the client needs an update although the cluster's head is the same."""
+        raise NotImplementedError
 
     async def send_turn(self, feed: Feed, status: Status) -> None:
-        """Send the feed's pending update, or call `feed.skip()` if there is none. A subclass must implement this."""
+        """Send the feed's pending update, or call `feed.skip()` if there is none."""
         raise NotImplementedError
 
     async def remind(self) -> None:
-        """Do nothing. It is called at each poll, so that a subclass can tell of an unacknowledged message."""
+        """Tell the client of a message that it has not acknowledged. It is called at each poll."""
+        raise NotImplementedError
 
     async def send_json(self, message: dict[str, Any]) -> None:
         await self.send(json.dumps(message, separators=(",", ":")))
@@ -201,6 +201,6 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         session_key = self.scope["session"].session_key or ""
         if not is_logged_in(session_key):
             session_key = ""
-        elif self._ends_with_login:
+        else:  # frames carry rights, so after a logout the page must connect again with its present cookie
             may_be_anonymous = is_demo_visitor = False
         return Viewer(cluster.pk, session_key, may_be_anonymous, is_demo_visitor) if cluster else None

@@ -21,13 +21,13 @@ class Stalled(Exception):  # noqa: N818 - a state of the browser, not a server e
 
 
 class Feed:
-    """The updates waiting to be sent to one browser. `seq` is the latest event that the browser has.
+    """The updates waiting to be sent to one browser. `seq` is the cluster's latest event.
 
     The channel layer adds updates, the browser acknowledges frames, and a single task sends them, each in a *turn*.
     """
 
     def __init__(self, seq: int, clock: Callable[[], float] = monotonic) -> None:
-        self.seq = self.newest = seq
+        self.newest = seq
         self.progress: dict[str, Any] | None = None
         self.touched = False  # whether news is pending: a change of the log or the run state
         self.requested_at = float("-inf")  # when the run state was last set, as by a pause
@@ -60,13 +60,8 @@ class Feed:
         self.progress = merge_progress(self.progress, progress)
         self._wake.set()
 
-    def acknowledge(self, seq: int | None = None) -> None:
-        """Record that the browser has drawn the last frame, so that the next may be sent.
-
-        `seq` is the browser's latest event if it fetched the state itself.
-        """
-        if seq is not None and 0 <= seq <= self.newest:
-            self.seq = seq
+    def acknowledge(self) -> None:
+        """Record that the browser has drawn the last frame, so that the next may be sent."""
         self._acknowledged.set()
 
     async def turn(self) -> None:
@@ -84,14 +79,12 @@ class Feed:
         self._wake.clear()
         self._acknowledged.clear()
 
-    def take_news(self) -> tuple[int, int] | None:
-        """Remove and return the pending update's (from, to) event numbers, or None. Older progress is discarded."""
+    def take_news(self) -> bool:
+        """Remove the pending update, and return whether there was one. Older progress is discarded with it."""
         if not self.touched:
-            return None
+            return False
         self.touched, self.progress = False, None
-        span = self.seq, self.newest
-        self.seq = self.newest
-        return span
+        return True
 
     def take_progress(self) -> dict[str, Any] | None:
         """Remove and return the pending progress, or None. The next is not due for `PROGRESS_EVERY` seconds."""

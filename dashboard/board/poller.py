@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Hashable
+from collections.abc import Callable, Collection
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from time import monotonic
@@ -41,9 +41,7 @@ class Status:
 
     heads: dict[int, tuple[Any, ...]]  # each cluster's latest event and run state, from `describe_head`
     allowed: set[Viewer]  # those who may still see their cluster, or whose cluster is gone
-    live: set[int] = field(default_factory=set)  # the clusters that are in a live run
     read_at: float = float("-inf")  # when the poll began, by `monotonic()`
-    messages: dict[Hashable, "asyncio.Task[str]"] = field(default_factory=dict)  # that the poll's sockets share
     clusters: dict[int, Cluster] = field(default_factory=dict)
     revision: str = ""  # from `read_revision`, and only in a poll of one cluster
     rights: dict[Viewer, Rights] = field(default_factory=dict)
@@ -101,7 +99,6 @@ def read_status(viewers: Collection[Viewer], cluster_id: int | None = None) -> S
     return Status(
         heads,
         set(rights),
-        {pk for pk, row in clusters.items() if row.is_running_live},
         clusters=clusters,
         revision=revisions.get(cluster_id or 0, ""),
         rights=rights,

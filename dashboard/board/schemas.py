@@ -2,7 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
-from dashboard.cycles.schemas import CycleView, Phase, PluginState, Task
+from dashboard.cycles.schemas import Phase, PluginState, Task
 
 
 class Until(TypedDict):
@@ -57,15 +57,12 @@ class ClusterState(TypedDict):
     next_timer_us: int | None  # when the virtual clock's next job would change anything
     wanted: Literal["paused", "running"]
     wanted_reason: str  # why a run stopped by itself, "" otherwise
-    is_settled: bool  # it stopped with pods that cannot be scheduled
     until: list[Until]  # stop conditions of the current run; any of them stops it
     speed: float
     steps_per_second: int | None  # if set, the run ignores the speed and its rate is 0
     rate: float  # virtual seconds a real second now: the speed, or more while a run below 1 waits
     is_at_rest: NotRequired[bool]  # the run has ended, or has taken no step since the start or the latest edit
     kube_version: str
-    is_early_pop_off: NotRequired[bool]  # although the version has it
-    version_note: str
     profiles: list[str]
     weights: NotRequired[dict[str, dict[str, int]]]  # of the enabled score plugins, by profile
     latest_weights: NotRequired[dict[str, dict[str, int]] | None]  # in the past, those from which Rerun starts
@@ -130,4 +127,3 @@ class Progress(TypedDict):
     # list above, rows count the feasible nodes in the order found (as CycleView.rows before totals exist)
     cells: list[dict[str, Any]]
     tasks: list[Task]
-    view: NotRequired[CycleView]  # the cycle before its scores, for a browser that has not been told of it yet

@@ -8,7 +8,6 @@ from django.urls import reverse
 from django.utils.html import format_html
 
 from scheduler.models import Cluster
-from scheduler.services.accounts.access import may_create, may_write
 from scheduler.services.accounts.restrictions import Reader, get_visible_clusters
 
 
@@ -58,7 +57,3 @@ def announce_branch(request: HttpRequest, origin: str, branch: Cluster) -> None:
     template = '{}: {}. The branch is paused. {} is unchanged: <a href="{}">go back</a>.'
     what, way_back = branch.description.rstrip(".?"), reverse("board", args=(origin,))
     messages.success(request, format_html(template, branch.name, what, origin, way_back))
-
-
-def may_branch(request: HttpRequest) -> bool:
-    return may_write(request.user) and may_create(request.user)

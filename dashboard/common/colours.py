@@ -18,21 +18,19 @@ from scheduler.reports.short_names import shorten_names
 COLOURS, FILLS = 8, 3
 STYLE_COUNT = COLOURS * FILLS
 
-Squares = list[list[int]]
-
 
 class OwnerStyles:
     """Assigns a square style (colour and fill) to each pod owner in a cluster.
 
-    The first 24 `owners`, or else those with the most pods on the nodes, get a unique style. Further owners share
-    styles, but never on the same node unless it has more than 24 owners.
+    The 24 owners with the most pods on the nodes get a unique style. Further owners share styles, but never on the
+    same node unless it has more than 24 owners.
     """
 
-    def __init__(self, infos: Iterable[NodeInfo] = (), owners: Sequence[str] = ()) -> None:
+    def __init__(self, infos: Iterable[NodeInfo] = ()) -> None:
         pods = Counter(get_owner_key(pod.pod) for info in infos for pod in info.pods)
         self._given: dict[str, int] = {}
         self._pinned: Mapping[str, int] = {}
-        for name in owners[:STYLE_COUNT] or rank_owners(pods):
+        for name in rank_owners(pods):
             self._given[name] = self._get_style(name)
 
     def matches(self, other: "OwnerStyles") -> bool:
@@ -60,11 +58,6 @@ class OwnerStyles:
     def on_node(self, pods: Iterable[PodInfo]) -> dict[str, int]:
         """Return the style of each owner of a node's pods, starting with the owner that has the most pods."""
         return self._apart(Counter(get_owner_key(pod.pod) for pod in pods))
-
-    def squares(self, pods: Iterable[PodInfo]) -> Squares:
-        """Return a [style, pod count] pair for each owner of a node's pods, largest count first."""
-        counts = Counter(get_owner_key(pod.pod) for pod in pods)
-        return [[style, counts[name]] for name, style in self._apart(counts).items()]
 
     def _apart(self, pods: Counter[str]) -> dict[str, int]:
         found: dict[str, int] = {}

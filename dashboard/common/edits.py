@@ -4,5 +4,5 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 
-def render_undo_button(first: int, last: int, label: str = "Undo") -> SafeString:
-    return format_html('<button class="button" form="undo" name="range" value="{}-{}">{}</button>', first, last, label)
+def render_undo_button(first: int, last: int) -> SafeString:
+    return format_html('<button class="button" form="undo" name="range" value="{}-{}">Undo</button>', first, last)

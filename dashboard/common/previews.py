@@ -29,4 +29,4 @@ def describe_pending_reason(run: DryRun, pod: Pod) -> str:
         return "no scheduling attempt yet"
     rejection = read_rejection(decision.to_data())
     rejection.decide(_finders.setdefault(run, ReasonFinder(run.after, _MAX_ATTEMPTS)), pod)
-    return rejection.summarize(pod) or decision.message
+    return rejection.summarize() or decision.message

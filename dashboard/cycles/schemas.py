@@ -257,7 +257,6 @@ class ExplainedCell(TypedDict):
 
 
 class ScoreColumn(PluginColumn):
-    raw_range: list[int] | None  # lowest and highest raw score of all feasible nodes; None before Map
     normalizes: bool
 
 
@@ -268,11 +267,6 @@ class MapRange(TypedDict):
     last: int
     worker: str  # "core" in process, and "" if no task was recorded
     shown: int  # how many of them have a row
-
-
-class ConstantScore(TypedDict):
-    name: str
-    points: int | None  # weighted; None before Reduce
 
 
 class TiedNode(TypedDict):
@@ -317,8 +311,6 @@ class MapReduceView(TypedDict):
     execution: str  # sentences on where Map ran
     map_heading: str  # the same in a few words
     skipped: list[str]
-    constant: list[ConstantScore]  # plugins without a column, because they give every node the same score
-    examples: list[ExplainedCell | FailedCell]  # by column, for the best node; [] before Map, and with every column
     tasks: list[Task]  # of Map and Reduce
     winner: str
     tie: Tie | None
@@ -410,10 +402,8 @@ class RowsView(TypedDict):
     preemption: NotRequired[RowsPreemption]
     reported: NotRequired[ReportedRows]
     nearest: NotRequired[list[NodeRow]]  # the rejected nodes nearest to fitting, if few of many pass
-    differing_nodes: NotRequired[int]  # only in a forecast
     changed_nodes: NotRequired[int]
     changes: NotRequired[list[Change]]
-    ends_with_cycle: NotRequired[bool]  # the run has ended, and no row has changed since the last cycle
     is_pod_page: NotRequired[bool]  # drawn without title and tasks
 
 

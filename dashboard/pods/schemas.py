@@ -222,7 +222,6 @@ class Fixes(TypedDict):
     as_it_is: str
     silent: list[str]  # plugins that reject the pod and suggest no fix
     fixes: list[TriedFix]
-    can_branch: bool  # whether the user may apply a fix in a new branch
 
 
 class StoryAnswer(TypedDict):

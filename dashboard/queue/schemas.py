@@ -17,7 +17,6 @@ class Card(TypedDict):
     means: NotRequired[str]  # the event of `why` in plain words
     plugins: NotRequired[list[str]]  # the plugins that rejected it, the decisive one first
     reason: NotRequired[str]  # the decisive plugin's reason, with the pod's request
-    wakes: NotRequired[str]  # unschedulable: the events that it waits for, e.g. "Pod/Delete and 6 more"
     backoff_start_us: NotRequired[int]
     backoff_end_us: NotRequired[int]
     backoff: NotRequired[str]  # "Third backoff: 4s"
@@ -111,7 +110,6 @@ class QueueRules(TypedDict):
     initial_backoff_us: int
     max_backoff_us: int
     leftover_flush_us: int
-    max_unschedulable_us: int
     listens: dict[str, list[str]]  # the events that each plugin is registered for
     words: dict[str, str]  # what these events mean
 

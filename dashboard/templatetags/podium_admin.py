@@ -151,8 +151,3 @@ def accounts(entries: Iterable[Any], limit: int, user: Reader = None) -> list[An
 def invalid_field_labels(form: BaseForm) -> str:
     """Return the comma-separated labels of the form's visible fields that have errors."""
     return ", ".join(str(field.label) for field in form.visible_fields() if field.errors)
-
-
-# The names of earlier releases, which overridden templates may use.
-register.simple_tag(get_recent_actions, name="latest_deeds")
-register.filter("faulty", invalid_field_labels)

@@ -52,7 +52,7 @@ from scheduler.services.resources.objects import Edit, change_manifests
 from scheduler.services.trials.tries import TriedChange
 
 EXPORTED = ("name", "namespace", "labels", "annotations")
-_NOT_LINKED = ("open", "tab", "sums", "scale")
+_NOT_LINKED = ("tab", "sums", "scale")
 _Save = Callable[[HttpRequest, Cluster, ObjectKey, Edit], Cluster]
 
 

@@ -1,15 +1,13 @@
 """Compares two cluster states."""
 
-from typing import Any
 from urllib.parse import urlencode
 
-import msgspec
 from django.http import HttpRequest, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from dashboard.access import may_read_imported, record_cluster
-from dashboard.common.views import PageNotFound, cluster_view, read_number, show
+from dashboard.access import record_cluster
+from dashboard.common.views import PageNotFound, cluster_view, show
 from dashboard.what_if import presenters
 from dashboard.what_if.views import read_seq
 from scheduler import store
@@ -18,18 +16,15 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
-from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.edit_effects import read_effects
 from scheduler.selectors.edit_warnings import list_edit_warnings
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
 from scheduler.services.accounts.restrictions import get_visible_clusters
-from scheduler.services.accounts.withholding import screen_job, screen_outcome
+from scheduler.services.accounts.withholding import screen_outcome
 from scheduler.services.trials.forecasts import is_forecastable, list_edits_since
-from scheduler.services.writing.settling import MAX_STEPS
-from scheduler.what_if.comparison import awaits_controllers, compare_states, compare_with_settled
+from scheduler.what_if.comparison import awaits_controllers, compare_states
 from scheduler.what_if.edit_outcome import EditOutcome
-from scheduler.what_if.question import Question
-from scheduler.what_if.result import VERDICTS, Result, list_caveats
+from scheduler.what_if.result import Result
 from scheduler.what_if.unchecked import judge_node_changes
 
 
@@ -37,7 +32,6 @@ from scheduler.what_if.unchecked import judge_node_changes
 def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events.
 
-    Released routes add `start`, for a branch that was run from that event, and a `workload` or a `job` and `domain`.
     With `origin`, `base_event` defaults to where this cluster began instead of to the latest. `origin=runs` prefers
     the comparison of the runs with and without the edits since then.
     """
@@ -57,32 +51,22 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
             return redirect(f"{reverse('edit-compare', args=(cluster.name,))}?{urlencode(query)}")
     if not all(given):
         return redirect(f"{request.path}?base={base.name}&base_event={base_seq}&event={seq}")
-    before, after, start = _load_state(base, base_seq), _load_state(cluster, seq), read_number(request, "start", 0)
-    context: dict[str, Any] = {"seq": seq, "start": start}
-    if start:
-        job = _find_job(request, base)
-        question = msgspec.convert(job.question, Question) if job else None
-        result = compare_with_settled(before, after, question, MAX_STEPS)
-        if job:
-            _keep_verdict(result, msgspec.convert(job.result, Result), request.GET.get("domain", ""))
-        url = reverse("what-if-job", args=(base.name, job.pk)) if job else reverse("problems", args=(base.name,))
-        context |= {"title": cluster.applied_fix, "source": (url, base.name)}
-        context |= presenters.present_fix(result, cluster, request.GET.get("workload", ""))
-    else:
-        old, new, is_same = load_edits(base.pk, base_seq), load_edits(cluster.pk, seq), base.pk == cluster.pk
-        is_related = is_same or (base.pk, base_seq) == (cluster.parent_id, cluster.parent_seq)
-        edits = [edit for edit in (*new.earlier, *new.edits) if is_related and edit.first_seq > old.state_seq]
-        has_unlisted = is_related and new.total - old.total > len({edit.number for edit in edits})
-        warnings = list_edit_warnings(cluster, seq, edits, old.state_seq + 1)
-        result = _compare_edited(cluster, before, after, edits, new, has_unlisted, warnings)
-        names = _name_state(old, "" if is_same else base.name), _name_state(new, "" if is_same else cluster.name)
-        context |= {
-            "title": " → ".join(names),
-            "source": (f"{reverse('what-if', args=(cluster.name,))}?question=compare", "Compare"),
-            "compared_edits": [edit for edit in edits if edit.action],
-            "is_outdated": presenters.is_outdated(cluster, seq),
-            **presenters.present_answer(result, cluster, has_happened=True),
-        }
+    before, after = _load_state(base, base_seq), _load_state(cluster, seq)
+    old, new, is_same = load_edits(base.pk, base_seq), load_edits(cluster.pk, seq), base.pk == cluster.pk
+    is_related = is_same or (base.pk, base_seq) == (cluster.parent_id, cluster.parent_seq)
+    edits = [edit for edit in (*new.earlier, *new.edits) if is_related and edit.first_seq > old.state_seq]
+    has_unlisted = is_related and new.total - old.total > len({edit.number for edit in edits})
+    warnings = list_edit_warnings(cluster, seq, edits, old.state_seq + 1)
+    result = _compare_edited(cluster, before, after, edits, new, has_unlisted, warnings)
+    names = _name_state(old, "" if is_same else base.name), _name_state(new, "" if is_same else cluster.name)
+    context = {
+        "seq": seq,
+        "title": " → ".join(names),
+        "source": (f"{reverse('what-if', args=(cluster.name,))}?question=compare", "Compare"),
+        "compared_edits": [edit for edit in edits if edit.action],
+        "is_outdated": presenters.is_outdated(cluster, seq),
+        **presenters.present_answer(result, cluster, has_happened=True),
+    }
     return show(request, "what_if/result.html", "what-if", cluster, **context)
 
 
@@ -125,25 +109,6 @@ def _compare_edited(
     if is_stepped:
         outcomes.append(None)
     return compare_states(before, after, doubts=doubts, awaits_run=awaits_run, outcomes=outcomes)
-
-
-def _find_job(request: HttpRequest, base: Cluster) -> WhatIfJob | None:
-    jobs = WhatIfJob.objects.filter(cluster=base, pk=read_number(request, "job", 0))
-    job = jobs.first() if may_read_imported(request) else None
-    return screen_job(job, request.user) if job and job.result else None
-
-
-def _keep_verdict(result: Result, analysis: Result, domain: str) -> None:
-    """Keep the analysis's verdict if it is worse: a branch plays one seed, and shows no blocker, unknown or gap."""
-    outcome = next((found for found in analysis.domains if found.name == domain), analysis)
-    levels, result.warnings = [Level.NOT_CHECKED], analysis.warnings
-    has_gap = result.verdict == "ok" and any(row.down_seconds is not None for row in outcome.workloads)
-    if has_gap or VERDICTS.index(outcome.verdict) < VERDICTS.index(result.verdict):
-        result.verdict, result.summary, result.summary_parts = outcome.verdict, outcome.summary, outcome.summary_parts
-        result.sections = outcome.sections
-        levels += [Level.BLOCKER, Level.UNKNOWN]
-    own = [caveat for caveat in result.caveats if caveat.level is not Level.NOT_CHECKED]
-    result.set_caveats([*own, *(caveat for caveat in list_caveats(analysis) if caveat.level in levels)])
 
 
 def _load_state(cluster: Cluster, seq: int) -> Simulation:

@@ -2,8 +2,6 @@
 
 from typing import Any, NamedTuple
 
-from scheduler.engine.simulation.simulation import Simulation
-
 
 class _Choice(NamedTuple):
     label: str
@@ -21,7 +19,7 @@ _CHOICES = {
 }
 
 
-def build_picker(simulation: Simulation, kind: str) -> dict[str, Any]:
+def build_picker(kind: str) -> dict[str, Any]:
     """Return the context for one kind of question, or for the first if there is no such kind."""
     kind = kind if kind in _CHOICES else next(iter(_CHOICES))
     return {"choices": _CHOICES, "kind": kind, "choice": _CHOICES[kind]}

@@ -63,7 +63,7 @@ def _get_edited(request: HttpRequest, cluster: Cluster, number: str) -> WhatIfJo
 def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob | None, **refused: Any) -> HttpResponse:
     kind = request.POST.get("kind") or (edited.question["kind"] if edited else request.GET.get("question", ""))
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        context = presenters.suggest_answers(simulation) | build_picker(simulation, kind)
+        context = presenters.suggest_answers(simulation) | build_picker(kind)
         question = msgspec.convert(edited.question, Question) if edited else None
         if question:
             context |= forms.fill_form(question, simulation.configuration, simulation.settings.behavior)

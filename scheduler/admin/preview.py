@@ -64,7 +64,7 @@ def _simulate_update(
         planned = PlannedEdit(simulation, events, partial(load_snapshot_facts, cluster_id), unsimulated, events)
         runs = forecast_edit(planned, MAX_STEPS, check_time)
         outcome = describe_forecast(runs)
-        if is_screened and outcome_reads_values(Masker().mask_state(runs.edited.after), outcome):
+        if is_screened and outcome_reads_values(Masker().mask_state(runs.edited.after)):
             return WITHHELD_OUTCOME
     return outcome
 

@@ -165,7 +165,6 @@ class RootCause:
     `obstacle` is equal for the conflicts of unequal pods that the same thing keeps off the same nodes.
     `recheck` says what is left of the cause in the state after a fix, or returns "". By default it is traced again.
     `predicate` follows the subject's name in the title. Pass it instead of `title` for a workload or a node.
-    `former_title` is the title that a release had, if it was reworded since. The finding's id goes by that.
     """
 
     text: str
@@ -185,7 +184,6 @@ class RootCause:
     obstacle: tuple[Hashable, ...] | None = None
     recheck: Callable[[SimulationState], str] | None = field(default=None, compare=False, repr=False)
     predicate: str = field(default="", compare=False)
-    former_title: str = field(default="", compare=False, repr=False)
     _split: tuple[str, str, str] = field(default=("", "", ""), compare=False, repr=False)  # title, text, and the rest
     quotes: tuple[str, ...] = field(default=(), compare=False, repr=False)  # links and doubts that `text` repeats
 

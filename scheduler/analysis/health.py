@@ -53,11 +53,10 @@ def format_replicas(ready: int, desired: int, is_desired_known: bool = True) -> 
     return f"{ready:,}/{desired:,}" if is_desired_known else f"{ready:,}/?"
 
 
-def describe_short(short: int, harmed: int, verb: str, lost_zone: str = "") -> str:
+def describe_short(short: int, harmed: int, verb: str) -> str:
     """Return a clause such as "4 workloads are short of pods, 2 of them by this change". `verb` is "are" in it."""
     share = f", {harmed:,} of them by this change" if 0 < harmed < short else ""
-    condition = f"without `{lost_zone}`, " if lost_zone else ""
-    return f"{condition}{count(short, 'workload')} {verb} short of pods{share}"
+    return f"{count(short, 'workload')} {verb} short of pods{share}"
 
 
 def describe_replicas(ready: int, desired: int, is_desired_known: bool = True) -> str:

@@ -22,11 +22,6 @@ def list_lost_nodes(state: SimulationState) -> set[str]:
     return set(state.cluster.group_keys("Node", is_down).get(True, ()))
 
 
-def name_lost_zone(state: SimulationState) -> str:
-    """Return the zone whose nodes, and no others, are all lost. Return "" if there is no such zone."""
-    return name_whole_zone(state, list_lost_nodes(state))
-
-
 def name_whole_zone(state: SimulationState, names: Set[str]) -> str:
     """Return the zone that consists of exactly these nodes, or ""."""
     zones = {get_zone(node) for node in list_nodes(state) if node.name in names} if names else set()

@@ -52,10 +52,8 @@ class NodeTile(Struct, omit_defaults=True):
     badge: str = ""
     detail: str = ""
     nodes: int = 1
-    has_page: bool = True
     groups: list[PodGroup] | None = None
     label: str = ""
-    is_dimmed: bool = False
     node_bound_pods: int = 0
 
     def list_groups(self) -> list[PodGroup]:

@@ -386,8 +386,8 @@ def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummar
     return summary
 
 
-def count_all_replicas(state: SimulationState, lost: Collection[str] = ()) -> dict[ObjectKey, WorkloadSummary]:
-    """Summarize every controller that has pods or wants some. `lost` is ignored: the state shows which nodes are.
+def count_all_replicas(state: SimulationState) -> dict[ObjectKey, WorkloadSummary]:
+    """Summarize every controller that has pods or wants some.
 
     An operator's workloads stay apart, so that spare replicas of one cannot hide the loss of another.
     Do not modify the summaries, which related states share.
@@ -407,10 +407,9 @@ def count_replicas(
     pods: list[Pod],
     *,
     before: WorkloadSummary | None = None,
-    lost: Collection[str] = (),
     rejected: Collection[str] = (),
 ) -> WorkloadSummary:
-    """Summarize a controller that has these pods, active or not. `lost` is ignored: the state shows which nodes are.
+    """Summarize a controller that has these pods, active or not.
 
     If the state does not give its desired count, `before` does. `rejected` names pods that cannot start on their node.
     """

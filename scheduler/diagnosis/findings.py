@@ -174,8 +174,7 @@ class Finding:
     def id(self) -> str:
         """A short hash that stays the same while the cause does."""
         cause = self.cause
-        title = self.title.replace(cause.title, cause.former_title) if cause.former_title else self.title
-        return sha256(ascii((cause.code, cause.subject, title)).encode()).hexdigest()[:12]
+        return sha256(ascii((cause.code, cause.subject, self.title)).encode()).hexdigest()[:12]
 
     @property
     def age(self) -> str:

@@ -75,8 +75,7 @@ def _trace_overcommit(evidence: Evidence, node: Node) -> RootCause | None:
         "nodeName."
     )
     cause = RootCause("", advice, code="node-overcommitted", subject=key, predicate=predicate, source="simulated")
-    former_title = f"The pods on {format_key(key)} request more {join_words(lacking)} than it has"
-    return replace(cause, former_title=former_title).expand_title()
+    return cause.expand_title()
 
 
 def trace_unavailable(evidence: Evidence, node: Node) -> RootCause | None:

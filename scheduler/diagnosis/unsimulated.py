@@ -19,9 +19,9 @@ from scheduler.what_if.run import Progress
 def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | None = None) -> Unsimulated:
     """Return what a broken webhook, provisioner, controller or cloud holds up, although all work in a simulation."""
     baseline = Baseline(snapshot, max_steps=max_steps, progress=progress, inputs=AutoscalerInputs())
-    run, quota_usage = baseline.run, baseline.state.unseen_quota_usage
+    run = baseline.run
     if not (run.bound or run.created or run.deleted or any(map(needs_diagnosis, snapshot.pods.values()))):
-        return Unsimulated(quota_usage=quota_usage)
+        return Unsimulated()
     finder, settled = ProblemFinder(snapshot, steps=max_steps), summarize_workloads(baseline.state)
     pods, workloads, faults = set[str](), set[ObjectKey](), dict[ObjectKey, str]()
     symptoms = (symptom for finding in audit_cluster(finder, with_notes=False).findings for symptom in finding.symptoms)
@@ -39,4 +39,4 @@ def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | 
         is_failing = any(assigned) and not symptom.cause.is_node_fault and run.victims.keys().isdisjoint(symptom.pods)
         if is_failing or symptom.subject in workloads or not pods.isdisjoint(symptom.pods):
             faults[symptom.subject] = strip_markup(symptom.cause.title)
-    return Unsimulated(frozenset(pods), frozenset(workloads), quota_usage, faults)
+    return Unsimulated(frozenset(pods), frozenset(workloads), faults)

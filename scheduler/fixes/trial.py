@@ -28,7 +28,7 @@ from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import list_names
-from scheduler.engine.framework.fixes.change import CONFIGURATION, Clone, Edit, Patch, Restart, pod_key
+from scheduler.engine.framework.fixes.change import CONFIGURATION, Edit, Patch, Restart, pod_key
 from scheduler.engine.framework.fixes.manifests import profile_of
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, Workload, key_of
 from scheduler.engine.objects.base import get_key
@@ -93,10 +93,10 @@ class Result:
 
     `moved` lists the pods that the fix recreated, `preempted` the victims, and `restarted` other running pods that were
     replaced. `also` lists other pending pods that the fix let schedule, with their nodes. If the pod does not fit,
-    `rivals` lists the pods that took the capacity, also by preemption. `daemons` are the pods that a new node starts
-    with. `effects` is what the fix does to other workloads, and to this one meanwhile. `left` has the pods that
-    the fix had to schedule and did not. `scaling` is what node autoscalers did, if they ran. `nodes` has the node of
-    each scheduled replica, and `subset_nodes` those in the pod's subset. `after` is the copy, if the pod fits.
+    `rivals` lists the pods that took the capacity, also by preemption. `effects` is what the fix does to other
+    workloads, and to this one meanwhile. `left` has the pods that the fix had to schedule and did not. `scaling` is
+    what node autoscalers did, if they ran. `nodes` has the node of each scheduled replica, and `subset_nodes` those in
+    the pod's subset. `after` is the copy, if the pod fits.
     """
 
     outcome: Outcome
@@ -113,7 +113,6 @@ class Result:
     plan: Plan = field(default_factory=Plan)
     replicas: Replicas | None = None
     restarted: tuple[str, ...] = ()
-    daemons: tuple[Pod, ...] = ()
     effects: Effects = field(default_factory=Effects)
     left: tuple[str, ...] = ()
     scaling: Scaling = field(default_factory=Scaling)
@@ -263,14 +262,12 @@ class _Trial:
     def try_plan(self, plan: Plan) -> Result:
         run, before = self.run, self.run.before
         apply_plan(self.state, self.key, plan, self._admit_and_apply)
-        nodes = [step.name for step in plan.steps if isinstance(step, Clone) and step.key[0] == "Node"]
-        daemons = tuple(info.pod for name in nodes[:1] for info in self.state.cluster.pods_on(name))
         result = self.evaluate()
         displaced = {*self.restarted, *run.preempted}
         touched = {step.key for step in plan.steps} - plan.unapplied
         stopped = [pod for key in run.deleted if key not in displaced and (pod := before.pod(key)) and pod.node_name]
         restarted = tuple(pod.key for pod in stopped if {pod_key(pod), find_workload(before, pod)} & touched)
-        return self._judge(replace(result, plan=plan, restarted=restarted, daemons=daemons))
+        return self._judge(replace(result, plan=plan, restarted=restarted))
 
     def _judge(self, result: Result) -> Result:
         """Refute a result whose pods get a node but would not run, and add the effects to one that holds."""

@@ -22,20 +22,16 @@ _Subject = TypeVar("_Subject")
 _MAX_COMPARED = 8  # each can take a pass over all nodes
 
 
-def join_causes(
-    subjects: Sequence[tuple[ObjectKey, _Subject]],
-    explain: Callable[[_Subject], str],
-    format_shared: Callable[[str], str] = str,
-) -> str:
+def join_causes(subjects: Sequence[tuple[ObjectKey, _Subject]], explain: Callable[[_Subject], str]) -> str:
     """Return a sentence with the cause that all subjects share, or else with the first one's name and cause.
 
-    Each of `subjects` is a key, and the value for which `explain` returns a cause. `format_shared` rewords a shared
-    cause. The result is "" if the first has no cause. More than `_MAX_COMPARED` subjects are taken to differ.
+    Each of `subjects` is a key, and the value for which `explain` returns a cause. The result is "" if the first
+    has no cause. More than `_MAX_COMPARED` subjects are taken to differ.
     """
     cause = _find_shared_cause([subject for _, subject in subjects], explain)
     if cause is None:
         return _name_cause(subjects[0][0], explain(subjects[0][1]))
-    return cause and format_shared(cause)
+    return cause
 
 
 def _find_shared_cause(subjects: Sequence[_Subject], explain: Callable[[_Subject], str]) -> str | None:

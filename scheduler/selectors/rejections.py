@@ -30,15 +30,14 @@ REJECTION_CACHE_SIZE = 2_000
 
 @dataclass(slots=True)
 class Rejection:
-    """Why nodes rejected a pod in its latest cycle, the last filter's reason first, and the number of nodes.
+    """Why nodes rejected a pod in its latest cycle, the last filter's reason first.
 
     A live dashboard needs this for every frame, so it is built once per cycle. What `decide` finds depends on a state,
     so each caller gets a copy.
     """
 
     refusals: list[RejectedNodes]
-    nodes: int
-    _worded: list[tuple[Pod, str]] = field(default_factory=list)  # the latest, shared with the copies
+    _worded: list[str] = field(default_factory=list)  # the summary, once known; shared with the copies
     deciding: DecidingReason | None = None
     is_decided: bool = False
     cluster_id: int | None = None
@@ -59,16 +58,14 @@ class Rejection:
         logged = [*([self.deciding.plugin] if self.deciding else []), *(one.plugin for one in self.refusals)]
         return sorted(plugins, key=lambda plugin: logged.index(plugin) if plugin in logged else len(logged))
 
-    def summarize(self, pod: Pod) -> str:
+    def summarize(self) -> str:
         """Return the deciding reason if `decide` found it, else the counts by reason, or "" if no node was checked."""
         if self.deciding:
             return self.deciding.summary
-        worded = next(iter(self._worded), None)
-        if worded is None or worded[0] is not pod:
+        if not self._worded:
             may_be_starting = self.cluster_id is not None and has_launched_node(self.cluster_id, self.refusals)
-            worded = pod, summarize_rejections(self.refusals, self.nodes, pod, may_be_starting=may_be_starting)
-            self._worded[:] = [worded]
-        return worded[1]
+            self._worded[:] = [summarize_rejections(self.refusals, may_be_starting=may_be_starting)]
+        return self._worded[0]
 
 
 _rejection_cache: LRUCache[tuple[int, datetime, int], Rejection] = LRUCache(REJECTION_CACHE_SIZE)
@@ -120,7 +117,7 @@ def has_launched_node(cluster_id: int, refusals: Iterable[RejectedNodes]) -> boo
 def read_rejection(decision: dict[str, Any]) -> Rejection:
     """Build a `Rejection` from a cycle's decision as it is stored in the event log."""
     rejections = msgspec.convert(decision.get("refusals", ()), list[RejectedNodes])
-    return Rejection(sort_rejections(rejections), msgspec.convert(decision.get("node_count", 0), int))
+    return Rejection(sort_rejections(rejections))
 
 
 class CachedEvents(NamedTuple):

@@ -10,7 +10,7 @@ from scheduler.analysis.coverage import describe_omitted_basics
 from scheduler.analysis.eviction_loops import find_looping_owners
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_held_update, describe_outcome, list_unfinished_rollouts
-from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswered_pods, name_schedulers
 from scheduler.analysis.partial_gangs import discount_gangs, explain_gang
 from scheduler.analysis.reported import list_stalled_rollouts
@@ -56,7 +56,6 @@ class RunEnd(NamedTuple):
     cause: str = ""  # why the pods are Pending or, if none is, why several workloads are short
     is_out_of_time: bool = False  # whether something is still due, but further ahead than a run waits
     changed: ObjectKey | None = None  # the workload that changed last, which `standing` tells of
-    lost_zone: str = ""  # only a released field
     node_count: int = 0
     awaiting: tuple[ObjectKey, ...] = ()  # Pending pods that have had no answer from the `awaited` schedulers
     awaited: str = ""  # the names of those schedulers, as a phrase
@@ -134,7 +133,6 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         typeless_pool=find_typeless_pool(state, pending[0]) if pending else "",
         is_out_of_time=ending.is_out_of_time,
         changed=changed.owner if changed else None,
-        lost_zone=name_lost_zone(state),
         node_count=sum(1 for _ in state.cluster),
         awaiting=tuple(sorted(get_key("Pod", pod) for pod in unanswered)),
         awaited=name_schedulers(unanswered),

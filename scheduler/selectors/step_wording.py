@@ -83,26 +83,21 @@ class _Clause(NamedTuple):
     complement: str = ""
 
 
-def describe_events(
-    events: Sequence[Event], *, starts_controllers: bool = False, find_stretch: FindStretch | None = None
-) -> str:
+def describe_events(events: Sequence[Event], *, find_stretch: FindStretch | None = None) -> str:
     """Return a few sentences on what a step's events do, with names in backticks.
 
     They speak of the step's last moment, unless they say otherwise. With `find_stretch`, a move or an eviction has the
-    cause that the pod's life gives. `starts_controllers` adds that controllers are switched on, and is kept only for
-    compatibility.
+    cause that the pod's life gives.
     """
-    return join_sentences(*split_description(events, starts_controllers=starts_controllers, find_stretch=find_stretch))
+    return join_sentences(*split_description(events, find_stretch=find_stretch))
 
 
-def split_description(
-    events: Sequence[Event], *, starts_controllers: bool = False, find_stretch: FindStretch | None = None
-) -> tuple[str, str]:
+def split_description(events: Sequence[Event], *, find_stretch: FindStretch | None = None) -> tuple[str, str]:
     """Return the sentences of `describe_events` in two parts: the one on the cycle, if any, and the others."""
     cycles = [
         _describe_cycle(event.happening, events) for event in events if isinstance(event.happening, CycleFinished)
     ]
-    sentences = cycles + ["Controllers are switched on."] * starts_controllers + describe_carried_edits(events)
+    sentences = cycles + describe_carried_edits(events)
     earlier = [] if cycles else [event for event in events if events[-1].at_us - event.at_us >= NOTABLE_WAIT_US]
     latest = events[len(earlier) :]
     sentences += map(capitalize, _describe_changes(latest, find_stretch))

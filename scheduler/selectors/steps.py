@@ -2,7 +2,6 @@
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
 from datetime import datetime
 from functools import cache, partial
 from typing import NamedTuple
@@ -21,7 +20,7 @@ from scheduler.engine.explain.queue_order import explain_first_place
 from scheduler.engine.formatting import age, join_sentences
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Cluster, KubeObject, Node, Pod
+from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
 from scheduler.selectors.edits import load_numbered_edit
 from scheduler.selectors.history import History, Position, RecordedRun, Step
@@ -41,7 +40,6 @@ from scheduler.services.running.steps import has_ended
 from scheduler.services.writing.remaining_steps import load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
 
-_MAX_QUICK_ROWS = 200
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
 
@@ -93,40 +91,6 @@ class _Narrator(NamedTuple):
 
 
 _outlooks: LRUCache[tuple[int, datetime, int], Outlook] = LRUCache(64)
-
-
-@dataclass(frozen=True, slots=True)
-class _StepSummary:
-    """The last and the next step, in sentences with names in backticks."""
-
-    last: str  # "" at the start
-    next: str  # if `is_done`, how things stand
-    is_done: bool  # whether no step is left
-    has_problems: bool  # whether the run ends with pods Pending or missing
-    has_timer: bool  # whether the run has ended, but the clock could still be advanced to a retry
-    progress: str = ""  # of a changing workload
-
-
-def summarize_step(
-    cluster: Cluster,
-    position: Position,
-    *,
-    by_phase: bool = False,
-    is_quick: bool = False,
-    with_progress: bool = False,
-    is_thrifty: bool = False,
-) -> _StepSummary:
-    """Return texts on the last step and the next one, from `describe_steps`, with flags on how the run has ended.
-
-    With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds. `is_thrifty` is
-    deprecated, and has no effect.
-    """
-    may_predict = not is_quick or not _is_large(cluster)
-    steps = describe_steps(cluster, position, by_phase=by_phase, may_predict=may_predict, with_progress=with_progress)
-    text, end = steps.outlook.text, steps.outlook.end
-    if end is None:
-        return _StepSummary(steps.last, text, False, False, False, steps.progress)
-    return _StepSummary(steps.last, text, True, end.has_problems, end.is_out_of_time or end.timer_us is not None)
 
 
 def describe_steps(
@@ -196,11 +160,6 @@ def _find_stretch(cluster: Cluster, run: RecordedRun, pod: str, seq: int) -> Str
     """Return the stretch of the pod's life in `run` at event `seq`: where it was then, and why. None if it has none."""
     with reading_lives(cluster, run.seq, run) as lives:
         return lives.find_stretch(pod, seq)
-
-
-def _is_large(cluster: Cluster) -> bool:
-    """Return whether the cluster has more than `_MAX_QUICK_ROWS` pods, or nodes, or other objects."""
-    return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
 
 
 def find_next_pod(cluster: Cluster, seq: int) -> str | None:

@@ -174,10 +174,6 @@ class Assessment:
         for caveat in caveats:
             self.add(caveat)
 
-    def report(self, key: ObjectKey, cause: str, *, is_certain: bool = False) -> None:
-        """Deprecated: add a `Caveat.about`, which has a code."""
-        self.add(Caveat.about("other", key, cause, is_certain=is_certain))
-
     def finish(self) -> TaskResult:
         run, state = self.run, self.run.after
         snapshot = state.cluster.peek_snapshot()  # held, so that all checks share it

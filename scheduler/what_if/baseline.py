@@ -75,15 +75,12 @@ class Baseline:
         seed: int = 0,
         max_steps: int = 0,
         progress: Progress | None = None,
-        keep_events: bool = False,
         inputs: AutoscalerInputs = NO_AUTOSCALER,
         amendments: Sequence[Amendment] = (),
     ) -> None:
         self._begin(source, max_steps, progress)
         stage = "Settling the cluster"
-        self.run = run = Run(
-            source, max_steps=self.max_steps, seed=seed, progress=progress, stage=stage, keep_events=keep_events
-        )
+        self.run = run = Run(source, max_steps=self.max_steps, seed=seed, progress=progress, stage=stage)
         self.state = run.after
         self.state.paused_autoscalers = NODE_REMOVERS  # a question may name an empty node
         run.apply(build_autoscaler_commands(self.state, replace(inputs, no_autoscaler=False)))

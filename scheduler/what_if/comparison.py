@@ -27,14 +27,13 @@ from scheduler.fixes.scaling_trial import review_scaling
 from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.assessment import MAX_DOUBTED, describe_shortfall, find_shortfall, list_short
 from scheduler.what_if.autoscalers import judge_no_node
-from scheduler.what_if.baseline import Baseline, measure_changes
+from scheduler.what_if.baseline import measure_changes
 from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.fit_errors import capitalize_phrase
 from scheduler.what_if.headings import describe_downtime, describe_failure, name_workloads
 from scheduler.what_if.pictures import complete_map, list_later_tiles, list_placements
 from scheduler.what_if.profile import measure_side
-from scheduler.what_if.question import Question
 from scheduler.what_if.result import (
     EVICTION_LOOP,
     FAILING,
@@ -125,7 +124,6 @@ def add_maps(result: Result, old: Simulation, new: Simulation, lost: Collection[
     ]
     result.pictures.after = list_later_tiles(old, new, lost=lost)
     result.pictures.nodes = record_nodes(old, new)
-    result.pictures.is_comparison = True
     complete_map(result, old)
 
 
@@ -199,28 +197,21 @@ def _describe_harm(result: Result, exception: str = "") -> Summary:
     return Summary(f"No workload runs worse{exception}")
 
 
-def compare_with_settled(parent: Simulation, branch: Simulation, question: Question | None, max_steps: int) -> Result:
-    """Compare a branch that has run with what its parent comes to without the change, so that only that differs.
-
-    `question` is the one that the branch plays, or None for a fix.
-    """
-    if question:
-        settled = Baseline(parent, inputs=question.autoscaler_inputs, amendments=question.amendments).state
-    else:
-        settled = fork(parent, autoscalers=True)
-        autoscaling = replace(parent.settings.get_autoscaling(), mode=branch.settings.get_autoscaling().mode)
-        settings = replace(parent.settings, controllers=branch.settings.controllers, autoscaling=autoscaling)
-        settled.handle(ChangeProfile(settled.configuration, to_builtins(settings)))
-        play_to_end(settled, max_steps)
+def compare_with_settled(parent: Simulation, branch: Simulation, max_steps: int) -> Result:
+    """Compare a branch that has run with what its parent comes to without the change, so that only that differs."""
+    settled = fork(parent, autoscalers=True)
+    autoscaling = replace(parent.settings.get_autoscaling(), mode=branch.settings.get_autoscaling().mode)
+    settings = replace(parent.settings, controllers=branch.settings.controllers, autoscaling=autoscaling)
+    settled.handle(ChangeProfile(settled.configuration, to_builtins(settings)))
+    play_to_end(settled, max_steps)
     launched = align_launches(settled, branch)
     result = compare_states(settled, branch)
     result.baseline = measure_changes(parent, settled)
     text = "Before is the parent once its own Pending pods have been tried, so only the change differs."
     caveats = [Caveat.assumption("settled-first", text), UNCHECKED_STARTS, *([UNCHECKED_CLOUD] if launched else [])]
-    if not question:
-        caveats += _describe_runs(parent, settled, branch)
+    caveats += _describe_runs(parent, settled, branch)
     result.set_caveats([*select_level(result.caveats, Level.UNKNOWN), *caveats])
-    if launched and not question:  # an analysis has its own verdict on them
+    if launched:
         added = {node.name for node in list_nodes(branch)} - {node.name for node in list_nodes(settled)}
         placed = [info.pod for name in added for info in branch.cluster.pods_on(name)]
         if result.verdict == "ok" and (caveat := review_scaling(parent, branch, placed).caveat):

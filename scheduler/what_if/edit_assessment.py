@@ -22,7 +22,7 @@ from scheduler.engine.events import (
 )
 from scheduler.engine.formatting import join_sentences, list_names
 from scheduler.engine.notices import format_omissions
-from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
+from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, key_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.described import is_unmanaged
 from scheduler.engine.objects.pods import uid_of
@@ -63,13 +63,11 @@ class Unsimulated(Struct, frozen=True):
     """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
 
     The run of an edit leaves them alone, or any edit would seem to fix them.
-    `quota_usage` is that of objects that the input lacks.
     `faults` has the title of each such problem, and of crashes and the like, by top-level owner.
     """
 
     pods: frozenset[str] = frozenset()
     workloads: frozenset[ObjectKey] = frozenset()
-    quota_usage: dict[tuple[str, str], ResourceList] = {}
     faults: dict[ObjectKey, str] = {}
 
     def describe_placed(self, state: Simulation, tense: Tense = Tense.PRESENT) -> str:

@@ -419,7 +419,7 @@ class Pictures(Struct, omit_defaults=True):
 
     `nodes` are recorded only for a page or an HTML report, and are completed like `after`. If they have no bricks,
     `hosts` has the nodes of each workload, by `KIND/NAMESPACE/NAME`, before or after the change.
-    `is_comparison` is set if two states are compared. `undrawn_ready` counts the workloads that `ready` omits.
+    `undrawn_ready` counts the workloads that `ready` omits.
     """
 
     before: list[NodeTile] = []
@@ -433,7 +433,6 @@ class Pictures(Struct, omit_defaults=True):
     ready: list[ReadyPods] = []
     nodes: list[PictureNode] | None = None
     hosts: dict[str, list[str]] = {}
-    is_comparison: bool = False
     undrawn_ready: int = 0
 
 

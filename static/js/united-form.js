@@ -4,7 +4,7 @@ import { h, setProp } from './dom.js';
 import { keepFocus } from './refocus.js';
 
 const TYPING_MS = 250;
-const VIEW_PARAMETERS = ['subset', 'open', 'tab', 'phase', 'sums', 'find', 'page'];
+const VIEW_PARAMETERS = ['subset', 'tab', 'phase', 'sums', 'find', 'page'];
 const form = /** @type {HTMLFormElement} */ (document.querySelector('[data-plan]'));
 const slider = /** @type {HTMLInputElement} */ (form.querySelector('[data-slider]'));
 const replicas = /** @type {HTMLInputElement} */ (form.elements.namedItem('replicas'));

@@ -16,7 +16,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import strip_markup
 from scheduler.selectors.cycles import cycle_record
 from scheduler.selectors.history import Position
-from scheduler.selectors.steps import summarize_step
+from scheduler.selectors.steps import describe_steps
 from scheduler.services.accounts.access import WRITE
 from scheduler.services.running.runs import FASTEST
 from scheduler.services.writing.commit import check_writable
@@ -68,9 +68,10 @@ def take_next_step(request: HttpRequest, cluster: ClusterName) -> Any:
     row = get_cluster(request, cluster, WRITE)
     seq = services.take_step(row.pk, request.user.get_username())
     row.refresh_from_db()
-    summary = summarize_step(row, Position(seq or row.seq))
-    happened = strip_markup(summary.last) if seq else ""
-    return {"seq": seq or row.seq, "happened": happened, "next": strip_markup(summary.next), "is_done": summary.is_done}
+    steps = describe_steps(row, Position(seq or row.seq))
+    happened = strip_markup(steps.last) if seq else ""
+    ahead, is_done = strip_markup(steps.outlook.text), steps.outlook.end is not None
+    return {"seq": seq or row.seq, "happened": happened, "next": ahead, "is_done": is_done}
 
 
 @router.post("/clusters/{cluster}/run", response=describe_responses(202, ClusterStatus))

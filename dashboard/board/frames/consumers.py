@@ -47,8 +47,6 @@ class FrameConsumer(ClusterConsumer):
     message says that the view's event is not in the log.
     """
 
-    _ends_with_login = True  # frames carry rights, so the page must connect again with its present cookie
-
     def __init__(self) -> None:
         super().__init__()
         self._view: View | None = None

@@ -5,18 +5,17 @@ from dashboard.common.forecasts import ForecastBar
 from scheduler.engine.errors import PodiumError
 from scheduler.models import Cluster
 from scheduler.services.trials import forecasts
-from scheduler.what_if.run import Progress
 
 
-def complete_forecast(cluster: Cluster, bar: ForecastBar, *, can_write: bool, progress: Progress | None = None) -> None:
+def complete_forecast(cluster: Cluster, bar: ForecastBar, *, can_write: bool) -> None:
     """Compute the forecast for the bar's edits and set `bar.forecast`, or after a `PodiumError`, set `bar.failure`.
 
-    Without `progress`, a later edit or an undo aborts it with such an error, unless `cluster` is of a past event. With
-    `can_write`, the forecast is also saved with the last edit.
+    A later edit or an undo aborts it with such an error, unless `cluster` is of a past event. With `can_write`, the
+    forecast is also saved with the last edit.
     """
     edit = bar.edits[-1]
     try:
-        bar.forecast = forecasts.get_forecast(cluster, bar.edits, progress or ForecastProgress(cluster, edit))
+        bar.forecast = forecasts.get_forecast(cluster, bar.edits, ForecastProgress(cluster, edit))
     except PodiumError as error:
         bar.failure = f"No forecast: {error}"
         return

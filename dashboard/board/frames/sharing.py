@@ -35,7 +35,7 @@ class _SharedFrames:
         self._shown_seq = 0  # the last event of the latest write that has had a frame
         self._delays: dict[ExitStack, int] = {}  # the open delays of new writes, each with its `written_seq`
         self._revision = ""
-        self._frames: dict[tuple[View, Rights, Occasion, bool], asyncio.Task[_Built]] = {}
+        self._frames: dict[tuple[View, Rights, Occasion], asyncio.Task[_Built]] = {}
         self._turn = asyncio.Lock()
 
     def skip_earlier_writes(self, seq: int) -> None:

@@ -3,10 +3,7 @@
 from functools import partial
 from typing import NamedTuple
 
-from dashboard.board.picture.workloads import (
-    WorkloadIndex,
-    index_confined_workloads,
-)
+from dashboard.board.picture.workloads import WorkloadIndex, index_confined_workloads
 from dashboard.common.run_colours import RunColours, assign_subset_colours, load_run_colours
 from scheduler import store
 from scheduler.analysis.bar_resource import choose_bar_resource, count_waiting
@@ -29,7 +26,6 @@ class ClusterMoment(NamedTuple):
     """What the picture needs from one state."""
 
     nodes: list[PictureNode]
-    workloads: WorkloadIndex  # only `compat` fills it
     confined: dict[str, WorkloadIndex]  # by zone, the workloads that run only there
 
 
@@ -99,7 +95,7 @@ def load_drawn_moment(cluster: Cluster, seq: int, plan: Plan | None = None) -> C
             nodes = read_board_nodes(cluster.pk, state, plan.resource, has_bricks=plan.layout == "cards")
         else:
             nodes = read_coloured_nodes(state, cluster.pk)
-        moment = ClusterMoment(nodes, WorkloadIndex((), 0), index_confined_workloads(state, nodes))
+        moment = ClusterMoment(nodes, index_confined_workloads(state, nodes))
     _moments.put(key, (form, moment))
     return moment
 

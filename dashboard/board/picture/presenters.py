@@ -20,22 +20,15 @@ from scheduler.services.writing.remaining_steps import has_run_ended
 
 
 class BoardPicture(Struct):
-    """The picture in a frame. The parts that follow `title` are HTML.
-
-    Only `compat` sets `is_awaited`, `has_verdicts`, `harmed` and `workloads`.
-    """
+    """The picture in a frame. The parts that follow `title` are HTML."""
 
     seq: int
     moment: str = ""  # "forecast", "running" or "ended" after an edit, and else ""
-    is_awaited: bool = False
-    has_verdicts: bool = False
     layout: str = ""  # "cards" or "gauges"
     title: str = ""
     nodes: list[list[str]] = []  # each line in a list of its own, so that a saved run stores an unchanged node once
     legend: str = ""
     confined: str = ""  # the workloads that run in one zone only
-    harmed: str = ""
-    workloads: str = ""
 
     def add_nodes(self, nodes: Sequence[PictureNode], options: PictureOptions) -> None:
         """Draw the nodes, and set `layout`, `nodes` and `legend` from the result."""

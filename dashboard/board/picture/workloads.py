@@ -30,24 +30,15 @@ class IndexEntry(NamedTuple):
     """A workload in a list beside the picture."""
 
     key: str  # KIND/NAMESPACE/NAME
-    namespace: str
     label: str  # its short name
     title: str  # its kind and full name
-    figure: str = ""  # its number of pods, or its ready and desired replicas
-    percent: int = 0  # its cpu against that of the largest workload
-    is_short: bool = False
 
 
 class WorkloadIndex(NamedTuple):
-    """The first `entries` of a list of `total` workloads.
-
-    If a workload `is_short`, such ones come first, and the figures are ready and desired replicas instead of pods.
-    """
+    """The first `entries` of a list of `total` workloads."""
 
     entries: Sequence[IndexEntry]
     total: int
-    is_short: bool = False
-    has_cpu: bool = False
 
     @property
     def omitted(self) -> int:
@@ -68,8 +59,8 @@ def measure_family(state: SimulationState, family: Family) -> _Footprint:
 
 
 def build_entry(key: ObjectKey, label: str) -> IndexEntry:
-    """Return a workload's entry with only its names, of which `label` is the short one."""
-    return IndexEntry("/".join(key), key[1], label, f"{api_kind(key[0])} {format_name(key)}")
+    """Return a workload's entry. `label` is its short name."""
+    return IndexEntry("/".join(key), label, f"{api_kind(key[0])} {format_name(key)}")
 
 
 def _list_movable(state: SimulationState) -> list[Family]:

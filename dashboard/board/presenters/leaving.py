@@ -14,10 +14,10 @@ from scheduler.engine.volumes.zones import get_zone
 _LISTED = 2
 
 
-def list_terminating_pods(simulation: Simulation, view: object = None) -> LeavingPods:
+def list_terminating_pods(simulation: Simulation) -> LeavingPods:
     """Return the number of pods that the simulation has made Terminating, and the first few to stop.
 
-    Those on unreachable nodes come last, without a due time. `view` is deprecated, and has no effect.
+    Those on unreachable nodes come last, without a due time.
     """
     zones = {name: get_zone(simulation.cluster.infos[name].node or Node()) for name in list_lost_nodes(simulation)}
     nodes = sorted(zones, key=lambda name: (not zones[name], zones[name], name))

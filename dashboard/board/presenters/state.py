@@ -13,7 +13,7 @@ from dashboard.cycles.presenters.filters import Marks
 from dashboard.cycles.presenters.loading import PresentedCycle, load_latest_cycle
 from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.rows.ending import is_at_rest
-from dashboard.cycles.rows.step import load_changed_rows
+from dashboard.cycles.rows.step import load_step_rows
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues
@@ -99,7 +99,7 @@ def load_frame_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, ph
             cycle = reload_own_cycle(cluster, seq, found.cycle) if is_past else None
             return replace(found, presented_cycle=cycle) if cycle else found
         cycle = load_latest_cycle(cluster, seq, phase)  # first: replaying forward is cheap, going back is not
-        step_rows = None if phase and cycle else load_changed_rows(cluster, seq, cycle.view if cycle else None)
+        step_rows = None if phase and cycle else load_step_rows(cluster, seq, cycle.view if cycle else None)
         with store.reading(cluster.pk, seq) as simulation:
             found = _assemble_snapshot(simulation, cluster.pk, cycle, step_rows)
         return found if phase else (_past_frames if is_past else _frames).put(key, found)
@@ -162,15 +162,12 @@ def cluster_state(cluster: Cluster, seen: FrameSnapshot, *, can_write: bool = Fa
         "next_timer_us": seen.next_timer_us,
         "wanted": "running" if cluster.wanted == Cluster.Wanted.RUNNING else "paused",
         "wanted_reason": cluster.wanted_reason,
-        "is_settled": cluster.wanted != Cluster.Wanted.RUNNING and cluster.until == SETTLED,
         "is_at_rest": seen.is_at_rest,
         "until": until,
         "speed": cluster.current_speed,
         "steps_per_second": cluster.current_steps_per_second,
         "rate": _compute_clock_rate(cluster, seen, until) if cluster.current_steps_per_second is None else 0,
         "kube_version": seen.settings.behavior.version,
-        "is_early_pop_off": seen.settings.behavior.pop_from_backoff and not seen.settings.pop_from_backoff,
-        "version_note": seen.settings.describe_version(),
         "profiles": seen.profiles,
         "weights": seen.weights or {},
         "latest_weights": None if seen.seq == head_seq else load_latest_weights(cluster.pk),

@@ -6,27 +6,6 @@ from dashboard.cycles.rows.schemas import BarPod, NodeRow
 from dashboard.cycles.schemas import PodNeed
 
 
-class StageWorkload(TypedDict):
-    key: str  # KIND/NAMESPACE/NAME
-    requests: str  # of each pod
-    rules: str  # its scheduling rules, in words
-    figure: str  # ready and desired replicas
-    is_short: bool
-
-
-class Difference(TypedDict):
-    """A top-level owner at the ends of the runs without the latest edit and with it."""
-
-    key: str
-    ready_without: str
-    ready_with: str
-    is_harmed: bool
-    pending: int
-    moves: list[tuple[str, int]]  # pods gained or lost, by node
-    reason: str
-    explanation: str
-
-
 class NodeForecast(TypedDict):
     """The pods that would come to one node, and those that would leave it."""
 
@@ -37,7 +16,6 @@ class NodeForecast(TypedDict):
 class StageForecast(TypedDict):
     """What the latest change would do to a small cluster's nodes."""
 
-    differences: NotRequired[list[Difference]]  # not in a lean frame
     nodes: dict[str, NodeForecast]
     added_nodes: list[str]
     removed_nodes: list[str]
@@ -101,8 +79,6 @@ class StageRows(TypedDict, total=False):
     resources: list[str]  # those that the bars measure
     start_count: int  # the nodes at the run's start, which decide the rows' height
     nodes: list[NodeRow]
-    workloads: list[StageWorkload]  # and the bare pods that have rules; not in a lean frame
-    bare_pods: int  # with or without a card; likewise
     unused_claims: list[str]  # for each unbound claim that no pod uses, what it waits for
 
 
@@ -115,7 +91,6 @@ class Stage(StageRows):
     has_only_left: bool  # whether that change is only that the old pods of the cycle's workload have left
     last_cycle: tuple[int, int] | None  # its number in the run, and its first event
     forecast: NotRequired[StageForecast]
-    result: NotRequired[list[Difference]]  # of the change; not in a lean frame
     now: NotRequired[NodesNow]
     waiting: NotRequired[WaitingPod]
     refusal: NotRequired[StageRefusal]

@@ -18,7 +18,6 @@ from scheduler.services.edits.changed_fields import ChangedField
 PageKind = Literal[
     "lanes",  # a page with the lanes, such as the board or Queue. Its line has a note below the headline
     "quiet",  # any other page. Its line has no note
-    "admin",  # only a released name for "quiet"
 ]
 State = Literal[
     "past",  # an earlier moment is shown
@@ -37,7 +36,6 @@ class StatusPage(NamedTuple):
 
     kind: PageKind
     address: str  # its URL, or "" for a saved run
-    since: int = 0  # if set, its forecast covers all edits from this event on
 
     @property
     def path(self) -> str:
@@ -98,7 +96,6 @@ class StatusLine:
     has_new_forecast: bool = False  # whether this request asked for the forecast, so the page may not know of it
     offers_keyed_draws: bool = False  # whether it has the button "Use keyed draws"
     shows_edit: bool = False  # whether it has the latest edit's buttons, whatever its state
-    yields_to_cycle: bool = False  # only a released name
     later_edit: ListedEdit | None = None  # the latest edit, if the line is of a moment before it
     refusal: str = ""  # a sentence about an eviction that is refused
     title: str = ""  # this and the next two are those of the `Headline`

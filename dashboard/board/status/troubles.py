@@ -88,13 +88,10 @@ def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[Object
     return f"{subject} has exceeded its progress deadline."
 
 
-def write_problem_headline(
-    page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey] = frozenset()
-) -> Headline:
+def write_problem_headline(page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd) -> Headline:
     """Return a headline with the worst of the `troubles` that the page does not show, and a link to its cause.
 
-    A trouble is skipped if all its objects were already `told` of. Exceeded deadlines follow it. Blocked drains come
-    last, even without a trouble, except on Problems.
+    Exceeded deadlines follow it. Blocked drains come last, even without a trouble, except on Problems.
     """
     problems_url = reverse("problems", args=(cluster.name,))
     drains = "" if page.path == problems_url else end.drains
@@ -105,8 +102,6 @@ def write_problem_headline(
         if url and page.path in (url, problems_url):
             continue
         why_url = url or why_url
-        if told.issuperset(keys):
-            continue
         subject = count(len(keys), noun) if len(keys) > 1 else f"`{format_name(keys[0])}`"
         links = {subject: url} if url and page.kind != "lanes" else {}
         problem = f"{subject} {verbs[len(keys) > 1]}."

@@ -2,10 +2,7 @@
 
 from bisect import bisect_left
 
-import numpy as np
-
 from dashboard.cycles.presenters.cycle import build_score_matrix, build_tie
-from dashboard.cycles.presenters.explain import explain_cell
 from dashboard.cycles.presenters.phases import list_plugin_columns, list_tasks
 from dashboard.cycles.presenters.scores import ScoreMatrix, pick_rows, row_order
 from dashboard.cycles.presenters.today import compare_with_today
@@ -17,43 +14,28 @@ from scheduler.execution.ranges import split_ranges
 from scheduler.execution.report import CORE
 from scheduler.selectors.attempts import Attempt
 
-SAMPLED_ROWS = 16
 NOT_RECORDED = "No tasks are on record for this cycle. Records are kept for an hour at most."
 _LISTED_TIES = 4
 
 
-def build_map_reduce(
-    made: Attempt,
-    limit: int = SAMPLED_ROWS,
-    unrecorded: str = NOT_RECORDED,
-    *,
-    every_column: bool = False,
-    places: list[int] | None = None,
-) -> MapReduceView | None:
-    """Return the view with about `limit` rows, or None if the cycle has no complete scores to show.
+def build_map_reduce(made: Attempt, places: list[int], unrecorded: str = NOT_RECORDED) -> MapReduceView | None:
+    """Return the view with a column for each plugin that scores, or None if the cycle has no scores to show.
 
-    `unrecorded` says why the cycle has no tasks, in case it has none. Without `every_column`, plugins that give every
-    node the same score have no column, and each column has a worked example. `places` chooses the rows among the
-    feasible nodes, besides the best two, and accepts a cycle in which some scores failed.
+    `places` chooses the rows among the feasible nodes, besides the best two. `unrecorded` says why the cycle has no
+    tasks, in case it has none.
     """
     scores = build_score_matrix(made)  # first, because a plugin may fail while it scores
     if not made.shows("PreScore") or not made.scored or made.lost:
         return None
-    if places is None and (made.cycle.error or made.errors):
-        return None
     columns = _list_columns(made)
-    scored = [at for at, column in enumerate(columns) if column["state"] != "skip"]
-    shown = [at for at in scored if every_column or not _is_constant(scores, at)] or scored
+    shown = [at for at, column in enumerate(columns) if column["state"] != "skip"]
     tasks = [task for task in list_tasks(made) if task["kind"] != "phase"]
     maps = [task for task in tasks if task["kind"] == "map"]
     ranges = _list_ranges(maps, len(scores.names))
-    best = row_order(scores)[:2].tolist()
-    picked = _sample_rows(scores, shown, ranges, limit) if places is None else sorted({*places, *best})
+    picked = sorted({*places, *row_order(scores)[:2].tolist()})
     for span in ranges:
         span["shown"] = bisect_left(picked, span["last"]) - bisect_left(picked, span["first"])
     rows = pick_rows(scores.select_columns(shown), picked)
-    example = scores.names[best[0]]
-    explained = shown if made.shows("Map") and not every_column else []
     behavior = made.cycle.profile.behavior
     return {
         "number": made.record.number,
@@ -69,12 +51,6 @@ def build_map_reduce(
         "execution": _describe_execution(made, maps, unrecorded),
         "map_heading": _summarize_execution(made, maps, unrecorded),
         "skipped": [column["name"] for column in columns if column["state"] == "skip"],
-        "constant": [
-            {"name": columns[at]["name"], "points": None if (row := scores.weighted[at]) is None else int(row[0])}
-            for at in scored
-            if at not in shown
-        ],
-        "examples": [explain_cell(made, example, columns[at]["name"], with_filters=False) for at in explained],
         "tasks": tasks,
         "winner": _get_winner(made, scores),
         "tie": build_tie(made),
@@ -124,21 +100,8 @@ def _change_draws(values: dict[int, int], winner: int) -> dict[int, int]:
 
 
 def _list_columns(made: Attempt) -> list[ScoreColumn]:
-    raw = made.raw if made.shows("Map") else {}
     normalizing = {plugin.name for plugin in made.scorers if plugin.implements("normalize")}
-    return [
-        {
-            **column,
-            "raw_range": None if (row := raw.get(column["name"])) is None else [int(row.min()), int(row.max())],
-            "normalizes": column["name"] in normalizing,
-        }
-        for column in list_plugin_columns(made)
-    ]
-
-
-def _is_constant(scores: ScoreMatrix, at: int) -> bool:
-    rows = [row for row in (scores.raw[at], scores.normalized[at]) if row is not None]
-    return bool(rows) and all(row.min() == row.max() for row in rows)
+    return [{**column, "normalizes": column["name"] in normalizing} for column in list_plugin_columns(made)]
 
 
 def _list_ranges(tasks: list[Task], feasible: int) -> list[MapRange]:
@@ -149,29 +112,6 @@ def _list_ranges(tasks: list[Task], feasible: int) -> list[MapRange]:
     return [
         {"first": first, "last": last, "worker": workers[first, last], "shown": 0} for first, last in sorted(workers)
     ]
-
-
-def _sample_rows(scores: ScoreMatrix, columns: list[int], ranges: list[MapRange], limit: int) -> list[int]:
-    """Pick the two best nodes, each column's extremes, on which Reduce depends, and the best nodes of each range.
-
-    With too many ranges for that, pick the best nodes overall.
-    """
-    order = row_order(scores)
-    if len(order) <= limit:
-        return list(range(len(order)))
-    picked = set(order[:2].tolist()) | ({scores.winner} if scores.winner is not None else set())
-    for row in (row for at in columns if (row := scores.raw[at]) is not None):
-        for extreme in (row.min(), row.max()):
-            if extreme not in row[list(picked)]:
-                picked.add(int(order[np.argmax(row[order] == extreme)]))
-    if len(ranges) > limit // 2:
-        rest = [row for row in order.tolist() if row not in picked]
-        return sorted([*picked, *rest[: max(0, limit * 3 // 4 - len(picked))]])
-    for span in ranges:
-        own = order[(order >= span["first"]) & (order < span["last"])].tolist()
-        own.sort(key=lambda row: row not in picked)
-        picked.update(own[: max(1, limit // len(ranges) - 1)])  # the extremes need room too
-    return sorted(picked)
 
 
 def _explain_no_tasks(made: Attempt, unrecorded: str) -> str:

@@ -1,6 +1,5 @@
 """Cached display data derived from Node objects: zone, state and taints. Only changed nodes are recomputed."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import is_
 from typing import Literal
@@ -13,7 +12,6 @@ from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down, name_closure
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.reports.short_names import common_prefix, common_suffix
 from scheduler.store.cache import LRUCache
 
 CACHED_CLUSTERS = 8
@@ -42,20 +40,9 @@ class NodeRows:
     names: list[str]
     objects: list[Node | None]
     facts: list[Facts]
-    short_names: Mapping[str, str]
     takes_pods: NDArray[np.bool_]
     zones: list[tuple[str, NDArray[np.intp]]]
     looks: OwnerStyles
-
-    @property
-    def prefix(self) -> int:
-        """The length of the start that all names share."""
-        return common_prefix(self.names)
-
-    @property
-    def suffix(self) -> int:
-        """The length of the domain that all names share."""
-        return common_suffix(self.names, self.prefix)
 
 
 _cache: LRUCache[int, NodeRows] = LRUCache(CACHED_CLUSTERS, lambda rows: len(rows.names))
@@ -74,9 +61,7 @@ def _build_rows(names: list[str], objects: list[Node | None], old: NodeRows | No
     known = dict(zip(old.names, old.facts, strict=True)) if old else {}
     facts = [_build_facts(node, known.get(name)) for name, node in zip(names, objects, strict=True)]
     takes_pods = np.array([one.state == "ready" for one in facts], bool)
-    return NodeRows(
-        names, objects, facts, styles.shorten_nodes(names), takes_pods, _group_by_zone(names, facts), styles
-    )
+    return NodeRows(names, objects, facts, takes_pods, _group_by_zone(names, facts), styles)
 
 
 def _build_facts(node: Node | None, known: Facts | None) -> Facts:

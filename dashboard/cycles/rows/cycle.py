@@ -60,7 +60,7 @@ def build_cycle_rows(
     places = [row["place"] for row in rows if "place" in row]
     if len(places) < len(cycle.feasible):
         places += list_differing_places(build_score_matrix(attempt))
-    if scores := build_map_reduce(attempt, unrecorded=unrecorded, every_column=True, places=places):
+    if scores := build_map_reduce(attempt, places, unrecorded):
         view["scores"] = scores
     if record := find_preemption(attempt):
         view["preemption"] = present_preemption(attempt, record)

@@ -36,4 +36,4 @@ def build_next_cycle(state: Simulation, styles: OwnerStyles) -> NextCycle | None
 
 def build_empty_scores(attempt: Attempt) -> MapReduceView | None:
     """Return the score columns, without scores, of an attempt at `FRAME_PHASE`, or None if it will score no node."""
-    return build_map_reduce(attempt, every_column=True, places=[])
+    return build_map_reduce(attempt, places=[])

@@ -47,14 +47,6 @@ class RowPreemption(TypedDict):
     measures: list[str]  # by rule, as far as the node was still a candidate
 
 
-class _RowForecast(TypedDict):
-    exists: bool  # now; if not, the row's own bar is to be ignored
-    is_edited: bool
-    ends: list[PodBar | None]  # without the edit and with it; None if that run ends without the node
-    difference: str  # "" if there is none; names are in backticks
-    chance: str
-
-
 class NodeRow(TypedDict):
     name: str
     short: NotRequired[str]
@@ -67,7 +59,6 @@ class NodeRow(TypedDict):
     verdict: NotRequired[Verdict]
     place: NotRequired[int]  # among the feasible nodes, in the order found
     preemption: NotRequired[RowPreemption]
-    forecast: NotRequired[_RowForecast]
     is_named: NotRequired[bool]  # by the sentence of a pod's page
     change: NotRequired[str]  # what the last step did here; names are in backticks
     deleted: NotRequired[list[BarPod]]  # by the last step, if that is all that it did here

@@ -7,7 +7,6 @@ from dashboard.cycles.presenters.pod_needs import list_pod_needs
 from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.rows.bars import build_pod_bar, list_free, pair_requested, pair_resources, present_pod
 from dashboard.cycles.rows.changes import Objects, Subject, describe_changes, find_deleted_pods
-from dashboard.cycles.rows.ending import ends_with_cycle
 from dashboard.cycles.rows.first_cycle import build_next_cycle
 from dashboard.cycles.rows.nodes import (
     RowQuery,
@@ -48,30 +47,6 @@ _LEADING_ROWS = 8
 
 
 def load_step_rows(
-    cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
-) -> RowsView | None:
-    """Return the nodes' rows at event `seq`, with what the last step changed and any `ends_with_cycle`.
-
-    Return None if that step belongs to `cycle`, the latest one. With None for `cycle`, there are always rows.
-    """
-    view = load_changed_rows(cluster, seq, cycle, query)
-    if view is None or cycle is None:
-        return view
-    with store.reading(cluster.pk, seq) as state:
-        return mark_ending(view, cluster.pk, state, cycle)
-
-
-def mark_ending(view: RowsView | None, cluster_id: int, state: Simulation, cycle: CycleView | None) -> RowsView | None:
-    """Return the view, with `ends_with_cycle` added if the run has ended and no row has changed since `cycle`.
-
-    No page reads that key, but `state.json` has it.
-    """
-    if view and cycle and ends_with_cycle(cluster_id, state, cycle["finished_seq"]):
-        return {**view, "ends_with_cycle": True}
-    return view
-
-
-def load_changed_rows(
     cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
 ) -> RowsView | None:
     """Return the nodes' rows at event `seq`, with what the last step changed.

@@ -33,11 +33,11 @@ class LaneChooser:
         self._cluster, self._lives, self._painter, self._seq, self._opened = cluster, lives, painter, seq, opened
         self._current = lives.last_moved.get(seq)
 
-    def iterate_lanes(self, affected: Sequence[ObjectKey], effects: EditEffects = NO_EFFECTS) -> Iterator[Lane]:
+    def iterate_lanes(self, effects: EditEffects = NO_EFFECTS) -> Iterator[Lane]:
         is_in_view = self._lives.first_seq < effects.first_seq <= self._lives.seq
         if any(group.is_harmed for group in effects.groups) and is_in_view and len(self._lives.families) > MAX_LANES:
             return self._iterate_list(effects)
-        return self._iterate_workloads([*affected, *effects.affected])
+        return self._iterate_workloads(effects.affected)
 
     def _iterate_list(self, effects: EditEffects) -> Iterator[Lane]:
         """Yield a lane for each group of the board's list."""

@@ -12,7 +12,6 @@ from dashboard.lanes.schemas import Flag, Lane, Picture
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.progress import describe_progress
 from scheduler.analysis.lives.records import Mark
-from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.short_names import shorten_names
@@ -54,7 +53,6 @@ def present_lanes(
     run: RecordedRun,
     lives: Lives,
     opened: Container[str] | None,
-    affected: Sequence[ObjectKey] = (),
     *,
     effects: EditEffects = NO_EFFECTS,
     loaded: Sequence[Edit] = (),
@@ -68,7 +66,7 @@ def present_lanes(
     """
     marks = load_edit_marks(cluster.pk)
     edits = _list_edits(cluster, run, lives, marks, loaded)
-    picture = present_run(cluster, run, lives, opened, affected, effects=effects, edits=edits)
+    picture = present_run(cluster, run, lives, opened, effects=effects, edits=edits)
     summary = _summarize_run(cluster, run, lives, change or find_latest_change(cluster, run.seq, marks))
     return {**summary, "picture": picture, "is_strip": opened is None}
 
@@ -104,7 +102,6 @@ def present_run(
     run: RecordedRun,
     lives: Lives,
     opened: Container[str] | None,
-    affected: Sequence[ObjectKey] = (),
     *,
     effects: EditEffects = NO_EFFECTS,
     edits: Sequence[Edit] | None = None,
@@ -118,7 +115,7 @@ def present_run(
     if opened is None:
         lanes = [painter.draw_strip(lives.census)]
     else:
-        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(affected, effects))
+        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(effects))
     return frame_lanes(lanes, lives, axis, run.seq, marks)
 
 

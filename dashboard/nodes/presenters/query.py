@@ -11,8 +11,6 @@ from scheduler.selectors.usage import CPU
 
 VIEWS = ("bars", "table")
 BARS_UP_TO = 200  # nodes; of more, the fullest come first
-_OLD = {"zone": "-l topology.kubernetes.io/zone={}", "state": "{}"}  # parameters of former addresses
-_STATES = {"ready": "ready", "cordoned": "cordoned", "not_ready": "notready"}
 
 
 @dataclass(frozen=True)
@@ -40,7 +38,7 @@ def parse_query(fleet: Fleet, query: Mapping[str, str]) -> NodeQuery:
     """Parse the node list's query parameters, using defaults for missing or unknown values."""
     view = query.get("view", "")
     is_large = len(fleet) > BARS_UP_TO
-    is_fullest_first = view == "map" or (is_large and view not in VIEWS)  # the former map keeps its order
+    is_fullest_first = is_large and view not in VIEWS
     shade = next((one for one in fleet.resources if query.get("shade") in (one, shorten_resource(one))), CPU)
     usual = shade if is_fullest_first else "name"
     return NodeQuery(
@@ -48,7 +46,7 @@ def parse_query(fleet: Fleet, query: Mapping[str, str]) -> NodeQuery:
         keys.parse_grouping(fleet.rows, query.get("group")),
         shade,
         query.get("sort") or usual,
-        _read_search(query),
+        query.get("q", "").strip(),
         query.get("node", ""),
         query.get("fit", "").strip(),
     )
@@ -57,15 +55,6 @@ def parse_query(fleet: Fleet, query: Mapping[str, str]) -> NodeQuery:
 def shorten_resource(resource: str) -> str:
     """Return a resource name without its domain prefix: `gpu` for `nvidia.com/gpu`."""
     return resource.rpartition("/")[2]
-
-
-def _read_search(query: Mapping[str, str]) -> str:
-    words = [query.get("q", "").strip()]
-    if zone := query.get("zone"):
-        words.append(_OLD["zone"].format(zone))
-    if state := _STATES.get(query.get("state", "")):
-        words.append(state)
-    return " ".join(filter(None, words))
 
 
 def list_menu_options(fleet: Fleet, asked: NodeQuery) -> dict[str, Any]:

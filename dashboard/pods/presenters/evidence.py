@@ -9,9 +9,7 @@ import numpy as np
 from dashboard.cycles.presenters.filters import build_funnel
 from dashboard.cycles.presenters.headline import write_headline
 from dashboard.cycles.presenters.loading import open_attempt
-from dashboard.cycles.presenters.preemption import build_preemption_view
 from dashboard.cycles.presenters.summary import summarize_cycle
-from dashboard.cycles.schemas import PreemptionView
 from dashboard.pods.presenters.columns import Columns, build_columns
 from dashboard.pods.presenters.conflict import present_conflict
 from dashboard.pods.presenters.devices import DeviceReport, build_device_report
@@ -41,19 +39,17 @@ CACHE_SIZE = 12
 class Evidence:
     """The details of a scheduling attempt, for the pod's page.
 
-    `told` is the cycle's summary sentence. `cause` is None unless the pod was unschedulable. `lost` is the reason why
-    the cycle cannot be recomputed, in which case the other fields are empty. `printed` holds the node count per reason
-    in the scheduler's message. `kept` describes free capacity that is reserved for other pods.
+    `told` is the cycle's summary sentence. `cause` is None unless the pod was unschedulable. If the cycle cannot be
+    recomputed, the other fields are empty. `printed` holds the node count per reason in the scheduler's message. `kept`
+    describes free capacity that is reserved for other pods.
     """
 
     told: str
-    lost: str
     cause: Statement | None
     columns: Columns | None
     printed: dict[str, int]
     resources: list[WhyResource]
     free: FreeChart | None
-    preemption: PreemptionView | None
     kept: str = ""
     devices: DeviceReport | None = None
     conflict: ConflictView | None = None
@@ -85,7 +81,7 @@ def preview_evidence(cluster: Cluster, simulation: Simulation, key: str) -> Evid
 
 def _build_evidence(made: Attempt) -> Evidence:
     if made.lost or not made.shows("Filter") or _was_skipped(made.record):
-        return Evidence(summarize_cycle(made), made.lost, None, None, {}, [], None, None)
+        return Evidence(summarize_cycle(made), None, None, {}, [], None)
     table, decision = build_columns(made), made.record.decision
     is_preview = not made.record.number
     refused = (is_preview or made.record.outcome == "unschedulable") and not len(made.cycle.feasible)
@@ -99,13 +95,11 @@ def _build_evidence(made: Attempt) -> Evidence:
     scarce = next((one for one in table.rooms if conflict and one.resource == conflict.scarce_resource), None)
     return Evidence(
         summarize_cycle(made),
-        "",
         why,
         table,
         made.trace.diagnosis.reasons(),
         [_summarize_resource(one, usable, made.trace.names) for one in table.rooms],
         build_free_chart(scarce, usable) if scarce is not None else None,
-        build_preemption_view(made),
         describe_reservations(made.trace.names, table.kept),
         build_device_report(made.cycle, decision.node if decision else ""),
         present_conflict(conflict) if conflict else None,

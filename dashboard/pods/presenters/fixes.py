@@ -31,7 +31,6 @@ def fixes(
     first: int,
     *,
     is_now: bool,
-    can_branch: bool,
     masked: bool = False,
     page: dict[str, Any] | None = None,
 ) -> Fixes:
@@ -62,7 +61,6 @@ def fixes(
         "silent": search.silent,
         "as_it_is": unchanged,
         "fixes": found,
-        "can_branch": can_branch,
     }
 
 

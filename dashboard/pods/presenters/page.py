@@ -153,11 +153,6 @@ class PodPage:
         is_preempting = bool(attempt.decision and attempt.decision.victims and row.nominated_node_name)
         return bool(self.messages) and not is_preempting
 
-    @property
-    def placed(self) -> bool:
-        """Whether the selected attempt scheduled the pod."""
-        return self.chosen is not None and self.chosen.outcome == "bound"
-
 
 def load_attempts(cluster: Cluster, key: str) -> list[CycleRecord]:
     counts = build_lineage_filter(cluster.pk, cluster.seq)

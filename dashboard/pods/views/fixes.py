@@ -6,7 +6,6 @@ from urllib.parse import urlencode
 from django.http import HttpRequest, HttpResponse
 
 from dashboard.access import may_view_values
-from dashboard.common.branches import may_branch
 from dashboard.common.tries import may_try
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, refuse
 from dashboard.pods.presenters.fixes import fixes
@@ -27,11 +26,7 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
     """
     at = read_at_seq(request, cluster)
     seq, pod, first = at or cluster.seq, f"{namespace}/{name}", read_number(request, "from", 0)
-    options = {
-        "is_now": seq == cluster.seq,
-        "can_branch": may_branch(request),
-        "masked": not may_view_values(request),
-    }
+    options = {"is_now": seq == cluster.seq, "masked": not may_view_values(request)}
     query = urlencode({"event": seq, "pod": pod, "fix": ""})
     page = {"cluster": cluster, "may_try": may_try(request, cluster), "fix_query": query}
 

@@ -110,12 +110,11 @@ def build_table_rows(pods: Iterable[Pod], cluster: Cluster, *, wait: bool = True
 
 
 def _add_rejections(rows: dict[str, dict[str, Any]], cluster: Cluster, rejections: dict[str, Rejection]) -> None:
-    pods = {key: _decode_pod(rows[key]["pod"].manifest) for key in rejections}
     if rejections:
         with store.reading(cluster.pk, cluster.seq) as simulation:
             decide_rejections(cluster.pk, simulation, rejections, _MAX_ATTEMPTS)
     for key, found in rejections.items():
-        rows[key]["why"] = found.summarize(pods[key]) or rows[key]["pod"].message
+        rows[key]["why"] = found.summarize() or rows[key]["pod"].message
 
 
 def _add_diagnoses(rows: dict[str, dict[str, Any]], cluster: Cluster, wait: bool) -> None:

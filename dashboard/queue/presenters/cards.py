@@ -14,7 +14,6 @@ from scheduler import store
 from scheduler.engine.events import Entry
 from scheduler.engine.explain.causes import describe_cause_for_plugin, format_cause, is_implicit_retry
 from scheduler.engine.explain.pending.text import sort_rejections
-from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.runtime.diagnosis import read_rejections
@@ -109,11 +108,9 @@ def _list_whole_queue(simulation: Simulation, name: LaneName) -> list[QueuedPod]
     return queue.list_queue(PLACES[name][0])
 
 
-def present_queue(
-    simulation: Simulation, cluster_id: int, name: LaneName, offset: int = 0, limit: int = LANE_LIMIT
-) -> Lane:
-    """Return one scheduling queue with up to `limit` pod cards, starting at `offset`."""
-    shown = _list_queued_pods(simulation, name, offset, limit)
+def present_queue(simulation: Simulation, cluster_id: int, name: LaneName, offset: int = 0) -> Lane:
+    """Return one scheduling queue with up to `LANE_LIMIT` pod cards, starting at `offset`."""
+    shown = _list_queued_pods(simulation, name, offset, LANE_LIMIT)
     moves = get_latest_events(cluster_id, MOVED, [queued.key for queued in shown], simulation.seq)
     made = _assemble_queue(simulation, name, shown, moves, offset)
     _add_rejection_details([made], cluster_id, simulation)
@@ -152,22 +149,17 @@ def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simula
     rejections = get_last_rejections(cluster_id, refused, simulation.seq)
     for key in sorted(refused.keys() - rejections.keys()):
         if message := simulation.last_message(key):  # its last cycle was pruned
-            rejections[key] = Rejection(
-                sort_rejections(read_rejections(message)), decode_fit_error(message).node_count or 0
-            )
+            rejections[key] = Rejection(sort_rejections(read_rejections(message)))
     decide_rejections(cluster_id, simulation, rejections, _MAX_ATTEMPTS)
     for key, found in rejections.items():
-        pod = simulation.pod(key)
         refused[key]["plugins"] = found.sort_plugins(refused[key]["plugins"])
-        if pod and (words := found.summarize(pod)):
+        if simulation.pod(key) and (words := found.summarize()):
             refused[key]["reason"] = words
     is_mirror = not simulation.start_us and store.is_mirror(cluster_id)
     if is_mirror:  # the real scheduler's timers cannot be seen
         for card in cards:
             card.pop("flush_us", None)
             card.pop("backoff", None)
-    for one in chain.from_iterable(lane["cards"] for lane in made if lane["name"] == "unschedulable"):
-        one["wakes"] = describe_retry_events(simulation.settings, one.get("plugins", ()), 1).short
 
 
 def build_card(simulation: Simulation, queued: QueuedPod, move: EventRow | None) -> Card:

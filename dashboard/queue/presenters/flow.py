@@ -61,7 +61,6 @@ def build_rules(simulation: Simulation) -> QueueRules:
         "initial_backoff_us": profiles.initial_backoff_seconds * SECOND_US,
         "max_backoff_us": longest * SECOND_US,
         "leftover_flush_us": settings.leftover_flush_us,
-        "max_unschedulable_us": settings.max_unschedulable_us,
         "listens": heard,
         "words": {event: describe_cause(event) for events in heard.values() for event in events},
     }

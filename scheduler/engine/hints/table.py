@@ -20,8 +20,6 @@ IMPLICIT = Registration(event_of(NODE, Action.UPDATE_NODE_TAINT))
 tainted.
 """
 
-_TABLE: dict[str, tuple[Registration, ...]] = {}
-"""Registrations by plugin name, for plugins written against 0.1.0. New ones implement `events_to_register`."""
 
 _EVERYTHING = tuple(Registration(event_of(resource, Action.ALL)) for resource in (POD, NODE, *RESOURCES.values()))
 """The registrations of a plugin that declares none: every event retries the pods that it rejected."""
@@ -31,8 +29,6 @@ def registrations(plugin: str) -> tuple[Registration, ...]:
     """Return a plugin's event registrations, including the implicit one for taint updates if
     it registers for new nodes.
     """
-    if plugin in _TABLE:
-        return _complete_registrations(_TABLE[plugin])
     return _load_registrations(
         _list_gang_events if plugin == GANG_SCHEDULING else registry().get(plugin, Plugin).events_to_register
     )

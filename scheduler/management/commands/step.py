@@ -11,7 +11,7 @@ from scheduler.management.running import cluster_named
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
 from scheduler.models import Cluster
 from scheduler.selectors.history import Position
-from scheduler.selectors.steps import summarize_step
+from scheduler.selectors.steps import describe_steps
 from scheduler.services import cycle_step, cycle_step_phase, event_step, take_step
 from scheduler.services.resources.profiles import change_version
 
@@ -51,7 +51,7 @@ def _step(cluster_id: int, by: str) -> str:
     """
     if by == "next":
         seq = take_step(cluster_id)
-        return strip_markup(summarize_step(Cluster.objects.get(pk=cluster_id), Position(seq)).last) if seq else ""
+        return strip_markup(describe_steps(Cluster.objects.get(pk=cluster_id), Position(seq)).last) if seq else ""
     if by == "event":
         events = event_step(cluster_id).events
         return f"event {events[0].seq}: {events[0].kind}" if events else ""

@@ -19,7 +19,7 @@ from scheduler.services.accounts.tokens import revoke_tokens
 EVERYONE = "*"
 NO_ACCESS = "Your account is not in a group that may use Podium. Ask an administrator for access."
 UNREADABLE = "Podium could not read your groups."
-log = logging.getLogger("scheduler.services.identities")  # released name, for users' LOGGING
+log = logging.getLogger(__name__)
 
 
 def sync_oidc_user(claims: dict[str, Any], warn: Callable[[str], None] = lambda message: None) -> User:

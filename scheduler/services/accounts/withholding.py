@@ -78,7 +78,7 @@ def screen_outcome(cluster: Cluster, edit: Edit) -> EditOutcome:
     def check_states() -> bool:
         for seq in (edit.first_seq - 1, edit.last_seq, edit.end_seq):
             with store.reading(cluster.pk, seq) as state:
-                if outcome_reads_values(state, outcome):
+                if outcome_reads_values(state):
                     return True
         return False
 
@@ -87,7 +87,7 @@ def screen_outcome(cluster: Cluster, edit: Edit) -> EditOutcome:
     return outcome
 
 
-def outcome_reads_values(state: Simulation, outcome: EditOutcome) -> bool:
+def outcome_reads_values(state: Simulation) -> bool:
     """Return whether an outcome may tell more about the values that are masked in `state` than its run's events do."""
     if not state.is_masked:
         return False

@@ -38,7 +38,7 @@ from scheduler.what_if.result import Result
 from scheduler.what_if.run import Progress
 from scheduler.what_if.solver import Task
 
-log = logging.getLogger("scheduler.services.what_if_tasks")  # released name, for users' LOGGING
+log = logging.getLogger(__name__)
 
 TASK, QUEUE, ROLE = "podium.what_if", "podium-what-if", "what-if"
 REPORT_SECONDS, SILENT_SECONDS = 1.0, 15.0

@@ -1,11 +1,8 @@
 """Creates branches: new clusters that copy another cluster's history up to an event and then evolve independently."""
 
 import re
-from collections.abc import Sequence
-from copy import deepcopy
 from functools import partial
 from itertools import chain
-from typing import Any, NamedTuple
 
 import msgspec
 from django.db import IntegrityError, connection, transaction
@@ -15,7 +12,6 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import CoverageChanged
 from scheduler.engine.events import Event as LoggedEvent
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint, Cluster, Event
@@ -26,12 +22,11 @@ from scheduler.services.clients.scheduler_results import annotate_pods, load_lat
 from scheduler.services.loading.retention import summarize_for_branch
 from scheduler.services.resources.clusters import validate_cluster
 from scheduler.services.resources.coverage import complete_settings, list_unlogged_omissions
-from scheduler.services.writing.commit import Decide, apply_events, record_new_cluster, write
+from scheduler.services.writing.commit import record_new_cluster, write
 from scheduler.services.writing.edit_marks import copy_marks
 from scheduler.services.writing.notifications import publish
 from scheduler.services.writing.past import load_settled_state
 from scheduler.services.writing.projection import Changes, prepare
-from scheduler.services.writing.projection.prepare import build_manifest
 from scheduler.services.writing.projection.rebuild import read_changes
 from scheduler.services.writing.sql import columns_of
 
@@ -40,27 +35,13 @@ _NAME_WORDS, _NAME_LETTERS = 4, 30
 MAX_BRANCHES = 1000  # of one event
 
 
-class BranchEdit(NamedTuple):
-    """The change with which a branch begins. `title` ends its description, and `label` is its `applied_fix`."""
-
-    decide: Decide
-    title: str
-    label: str
-
-
 def cluster_branch(
-    cluster_id: int,
-    seq: int | None = None,
-    name: str = "",
-    actor: str = "",
-    change: str = "",
-    edit: BranchEdit | None = None,
+    cluster_id: int, seq: int | None = None, name: str = "", actor: str = "", change: str = ""
 ) -> Cluster:
     """Create a paused cluster from a copy of this cluster's log up to event `seq` (None for the latest).
 
     A branch of a mirror gets only the recent history. The default name is like `demo-at-120`, or has the first words
-    of the `change` that the branch is for. Its `edit` is stored in the same transaction.
-    Raises `Refused`, `Invalid` for a bad name, and `Cluster.DoesNotExist`.
+    of the `change` that the branch is for. Raises `Refused`, `Invalid` for a bad name, and `Cluster.DoesNotExist`.
     """
     origin = Cluster.objects.get(pk=cluster_id)
     seq = origin.seq if seq is None else seq
@@ -82,10 +63,6 @@ def cluster_branch(
     if list_unlogged_omissions(origin, simulation.settings):
         coverage = complete_settings(origin, simulation.settings).get_coverage()
     late_results = load_late_results(cluster_id, simulation)
-    events: Sequence[LoggedEvent] = ()
-    if edit is not None:
-        branch.description, branch.applied_fix = f"{branch.description}: {edit.title}", edit.label
-        events = _decide_edit(load_settled_state(cluster_id, seq), changes, coverage, late_results, edit)
     with write_atomically():
         Cluster.objects.lock().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
         store.check_retained(cluster_id, summary.seq if summary else seq)
@@ -105,8 +82,6 @@ def cluster_branch(
         if late_results:
             write(branch.pk, partial(annotate_pods, late_results), is_step=True)
             branch.refresh_from_db()
-        if events:
-            write(branch.pk, partial(apply_events, events), actor)
     transaction.on_commit(lambda: publish(branch.pk, seq))
     return branch
 
@@ -115,25 +90,6 @@ def _emit_coverage(coverage: Coverage, state: Simulation) -> list[LoggedEvent]:
     """Record which data the branch's source mirror lacked. Mirrors of earlier releases did not log this."""
     state.emit(CoverageChanged(msgspec.to_builtins(coverage)))
     return state.take_emitted()
-
-
-def _decide_edit(
-    state: Simulation,
-    changes: Changes,
-    coverage: Coverage | None,
-    late_results: dict[str, dict[str, str]],
-    edit: BranchEdit,
-) -> Sequence[LoggedEvent]:
-    """Return the edit's events before the branch exists, so that no other writer waits for a simulation."""
-
-    def load_manifest(key: ObjectKey) -> dict[str, Any] | None:
-        return deepcopy(build_manifest(changes, key)) if key in changes.objects else None
-
-    if coverage is not None:
-        _emit_coverage(coverage, state)
-    annotate_pods(late_results, state)
-    with state.use_manifests(load_manifest):
-        return edit.decide(state)
 
 
 def branch_name(origin: str, seq: int, change: str = "") -> str:

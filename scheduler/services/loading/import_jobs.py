@@ -46,7 +46,7 @@ from scheduler.services.loading.uploads import (
 )
 from scheduler.services.writing.snapshot_analyses import analyze_snapshot
 
-log = logging.getLogger("scheduler.services.import_jobs")  # released name, for users' LOGGING
+log = logging.getLogger(__name__)
 
 KIND = "import"
 TASK = "podium.import"

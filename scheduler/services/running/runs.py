@@ -16,7 +16,7 @@ from scheduler.store.log import read_cluster_column
 
 FASTEST = 1_000_000.0
 PAUSE_CHECKPOINT = 200  # minimum number of new events for which pausing saves a checkpoint
-_log = logging.getLogger("scheduler.services.runs")  # released name, for users' LOGGING
+_log = logging.getLogger(__name__)
 
 
 def run_start(

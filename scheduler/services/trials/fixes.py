@@ -1,4 +1,4 @@
-"""Applies a suggested fix as an edit, to a fork of the cluster, or to a new branch."""
+"""Applies a suggested fix as an edit, or to a fork of the cluster."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
@@ -109,9 +109,9 @@ def simulate_remedy(cluster_id: int, seq: int, remedy: Remedy) -> Result:
     before = select_visible(load_settled_state(cluster_id, seq))
     plan = plan_fix(before, remedy.pod, remedy.fix.edits, before) if remedy.fix else None
     after = fork(before, autoscalers=True)
-    _apply_remedy(after, remedy, plan, is_stored=False)
+    _apply_remedy(after, remedy, plan)
     play_to_end(after, MAX_STEPS)
-    return compare_with_settled(before, after, None, MAX_STEPS)
+    return compare_with_settled(before, after, MAX_STEPS)
 
 
 def find_pod_remedy(simulation: Simulation, pod: str, fix_id: str) -> Remedy:
@@ -147,25 +147,17 @@ def build_placement_remedy(state: Simulation, tried: Tried) -> Remedy:
     return replace(remedy, workload=workload, fix=tried.fix, pod="/".join(pod[1:]))
 
 
-def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None, *, is_stored: bool = True) -> list[Happened]:
-    """Only a stored cluster has whole manifests to validate. A fork takes the commands as the fix's trial did."""
-    is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)  # as in the trial
-    commands = enable_autoscalers(state) if is_scaled else enable_controllers(state)
-    events = [event for command in commands for event in state.handle(command)]
-    if state.has_grace_periods:  # the branch goes on as the trial did
-        events += state.change_settings(state.settings.drop_grace_periods())
-
-    def handle(command: Command) -> None:
-        if is_stored:
-            _handle_admitted(state, plan or Plan(), events, command)
-        else:
-            events.extend(state.handle(command))
-
+def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None) -> None:
+    """Apply the remedy to a fork as the fix's trial did, with its settings and without validation."""
+    is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)
+    for command in enable_autoscalers(state) if is_scaled else enable_controllers(state):
+        state.handle(command)
+    if state.has_grace_periods:
+        state.change_settings(state.settings.drop_grace_periods())
     if plan:
-        apply_plan(state, remedy.pod, plan, handle)
+        apply_plan(state, remedy.pod, plan, state.handle)
     else:
-        apply_edits(state, remedy.edits, handle)
-    return events
+        apply_edits(state, remedy.edits, state.handle)
 
 
 def _handle_admitted(state: Simulation, plan: Plan, events: list[Happened], command: Command) -> None:

@@ -41,7 +41,7 @@ ATTEMPTS = 12  # after conflicts, the runner tries a write at most this often, a
 PATIENCE_SECONDS = 10.0  # a user's command is retried for this long
 RETRY_CHECKPOINT = 250  # events
 CONTENT_EVENTS = frozenset({"ObjectAdded", "ObjectUpdated", "ProfileChanged", "ScenarioLoaded"})  # hold users' text
-logger = logging.getLogger("scheduler.services.commit")  # released name, for users' LOGGING
+logger = logging.getLogger(__name__)
 _locks: dict[tuple[int, str], threading.RLock] = {}
 _mutex = threading.Lock()
 
@@ -152,13 +152,6 @@ def write_observed(cluster_id: int, decide: Decide, save_position: Callable[[], 
     if not committed.events:
         save_position()
     return committed
-
-
-def apply_events(events: Sequence[Happened], state: Simulation) -> Sequence[Happened]:
-    """Apply events that were decided elsewhere to `state`, and return them, as the `decide` of a write must."""
-    for event in events:
-        state.apply(event)
-    return events
 
 
 def record_new_cluster(cluster: Cluster) -> None:

@@ -23,7 +23,7 @@ from scheduler.execution.wakeup import wake_runners
 from scheduler.services.writing.group_sending import send_to_group
 
 _CLUSTER_WIDE = (ResetDone, ProfileChanged, CoverageChanged, HistoryPruned)
-log = logging.getLogger("scheduler.services.notifications")  # released name, for users' LOGGING
+log = logging.getLogger(__name__)
 _is_silent = False
 _held: ContextVar[list[dict[str, Any]] | None] = ContextVar("held_news", default=None)
 

@@ -23,7 +23,7 @@ from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.run import Progress
 
 _MIN_EVENTS = 2_000  # a smaller snapshot is analyzed in a fraction of a second
-_log = logging.getLogger("scheduler.services.snapshot_analyses")  # released name, for users' LOGGING
+_log = logging.getLogger(__name__)
 _Result = TypeVar("_Result")
 
 

@@ -130,15 +130,11 @@ def describe_constraint(cycle: Cycle, constraint: Constraint, rows: BoolArray) -
     return failure.inflect(*constraint.predicates) if constraint.predicates else describe_failure(cycle, failure)
 
 
-def describe_groups(cycle: Cycle, groups: Sequence[NodeGroup], *, is_emphasized: bool = False) -> str:
-    """Return a clause for each group, joined: "`a` is cordoned, and 12 nodes have no gpu".
-
-    With `is_emphasized`, the first predicate is put in `**`.
-    """
+def describe_groups(cycle: Cycle, groups: Sequence[NodeGroup]) -> str:
+    """Return a clause for each group, joined: "`a` is cordoned, and 12 nodes have no gpu"."""
     clauses = [
-        f"{_name_nodes(cycle, group.rows)} {mark}{describe_constraint(cycle, group.constraint, group.rows)}{mark}"
+        f"{_name_nodes(cycle, group.rows)} {describe_constraint(cycle, group.constraint, group.rows)}"
         for group in groups[:_MAX_GROUPS]
-        for mark in ["**" if is_emphasized and group is groups[0] else ""]
     ]
     if others := sum(int(group.rows.sum()) for group in groups[_MAX_GROUPS:]):
         clauses.append(f"{count(others, 'more node fails', 'more nodes fail')} other constraints")

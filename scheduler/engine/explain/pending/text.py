@@ -13,7 +13,6 @@ from scheduler.engine.formatting import (
     list_some,
 )
 from scheduler.engine.framework.reasons import ReasonCode
-from scheduler.engine.objects import Pod
 from scheduler.engine.runtime.diagnosis import RejectedNodes, merge_rejections
 
 # Nodes that PreFilter excluded have no plugin name. Out-of-tree plugins run last.
@@ -65,9 +64,7 @@ def count_reasons(refusals: Iterable[RejectedNodes], *, may_be_starting: bool = 
     return counts
 
 
-def summarize_rejections(
-    refusals: Sequence[RejectedNodes], nodes: int, pod: Pod, *, may_be_starting: bool = False
-) -> str:
+def summarize_rejections(refusals: Sequence[RejectedNodes], *, may_be_starting: bool = False) -> str:
     """Count the stored rejections by reason. They hold only each node's first failure, so none is called the cause."""
     reasons = count_reasons(refusals, may_be_starting=may_be_starting)
     counts = [f"{text} ({number:,})" for text, number in reasons.most_common()]

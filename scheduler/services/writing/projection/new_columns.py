@@ -18,7 +18,7 @@ from scheduler.services.writing.projection.rebuild import rebuild
 from scheduler.services.writing.projection.tables import PROJECTED
 from scheduler.store.replay import upgrade_checkpoints
 
-_log = logging.getLogger("scheduler.services.projection.new_columns")  # released name, for users' LOGGING
+_log = logging.getLogger(__name__)
 
 
 def request_rebuilds(plan: Iterable[tuple[Migration, bool]]) -> None:
