@@ -176,6 +176,18 @@ async def test_a_login_opens_the_door_from_elsewhere(cluster, settings):
     await browser.leave()
 
 
+async def test_a_private_site_admits_only_a_login_from_its_own_origin(cluster, settings):
+    settings.PODIUM_ANONYMOUS_READ = "nobody"
+    assert not await socket().connect()
+    client = Client()
+    await client.aforce_login(await User.objects.acreate(username="mira"))
+    cookie = f"{settings.SESSION_COOKIE_NAME}={client.cookies[settings.SESSION_COOKIE_NAME].value}"
+    assert not await socket(cookie=cookie, origin="http://evil.example").connect()
+    browser = socket(cookie=cookie)
+    await subscribe(browser)
+    await browser.leave()
+
+
 @pytest.mark.parametrize(
     "text", ["x", "[]", "{}", '{"type": "step"}', '{"type": "view", "id": "1", "query": ""}', "[" * 5_000]
 )

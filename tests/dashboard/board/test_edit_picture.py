@@ -3,12 +3,11 @@
 from collections import Counter
 
 import pytest
-from scheduler.compat.harm_at_end import load_groups_at_end
 
 from scheduler import services
 from scheduler.models.what_if import WhatIfJob
 from tests.dashboard.board.edits.editing import import_objects
-from tests.dashboard.board.edits.forecasting import finish_run, get_last_edit, import_production
+from tests.dashboard.board.edits.forecasting import finish_run, import_production
 from tests.dashboard.board.frames.fetching import fetch_frame, fetch_late_frame, fetch_timeline
 from tests.dashboard.board.picture.drawing import read_picture
 from tests.dashboard.board.status.status_line import read_sentence
@@ -64,9 +63,6 @@ def test_an_outage_has_the_same_lost_nodes_and_names_its_harm_before_and_after_r
     assert (end["moment"], list_lost(end)) == ("ended", list_lost(forecast))
     assert count_reasons() == foreseen
     assert sorted(number for (place, _), number in foreseen.items() if place == "worse") == [4, 7]
-    cluster.refresh_from_db()
-    groups = load_groups_at_end(cluster, get_last_edit(cluster).first_seq, cluster.seq)
-    assert [len(group.members) for group in groups] == [7, 4]
     past = load(at=edit_seq)
     assert (past["title"], past["moment"]) == ("30 nodes in 3 zones", "running")
     lanes = fetch_timeline(admin_client, "production")["picture"]["lanes"]

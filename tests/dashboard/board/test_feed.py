@@ -80,24 +80,6 @@ async def test_never_more_than_ten_frames_in_a_second():
     assert max(sum(1 for other in moments if start <= other < start + 1) for start in moments) <= 10
 
 
-async def test_after_a_fetch_the_browser_says_what_it_holds():
-    feed = Feed(3)
-    feed.news(9)
-    await feed.turn()
-    assert feed.take_news() == (3, 9)
-    feed.acknowledge(8)
-    feed.news(10)
-    await feed.turn()
-    assert feed.take_news() == (8, 10)
-
-
-@pytest.mark.parametrize("seq", [-1, 99])
-async def test_a_browser_cannot_hold_what_does_not_exist(seq):
-    feed = Feed(3)
-    feed.acknowledge(seq)
-    assert feed.seq == 3
-
-
 async def test_news_drop_older_progress():
     feed = Feed(0)
     feed.add_progress(progress())

@@ -7,7 +7,6 @@ from importlib import import_module
 import pytest
 from django.apps import apps
 from django.contrib.auth.models import User
-from scheduler.compat.replays import settle_branch
 
 from scheduler import services, store
 from scheduler.analysis.workloads import summarize_workloads
@@ -35,7 +34,7 @@ from tests.dashboard.board.edits.forecasting import finish_run, run_edit
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
 from tests.what_if.custom_resources import postgres
-from tests.what_if.manifests import deployment, node, running, workload, zoned_nodes
+from tests.what_if.manifests import budget, deployment, node, running, workload, zoned_nodes
 from tests.what_if.scaled_workloads import autoscaler
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -94,9 +93,7 @@ def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
 @pytest.mark.slow
 @pytest.mark.parametrize(("least", "verdict", "left"), [(3, "ok", 0), (4, "fails", 2)])
 def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, left):
-    spec = {"minAvailable": least, "selector": {"matchLabels": {"app": "web"}}}
-    budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
-    services.objects_apply(cluster.pk, [budget])
+    services.objects_apply(cluster.pk, [budget("web", minAvailable=least)])
     run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
     outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == (verdict, left)
@@ -128,6 +125,18 @@ def test_a_doubt_outlasts_the_list_of_edits(cluster, browser, monkeypatch, is_ru
     warnings = browser.get("/c/test/problems/").context["warned"]
     assert ["more cpu than it now has" in text for text in warnings] == [True] * is_run
     assert compare(browser) == "unknown"
+
+
+@pytest.mark.slow
+def test_a_blocked_drain_is_a_warning_that_outlasts_the_list_of_edits(cluster, browser, monkeypatch):
+    monkeypatch.setattr("scheduler.selectors.edits._LISTED", 1)
+    services.objects_apply(cluster.pk, [budget("web", minAvailable=4)])
+    run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
+    assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == ("fails", 2)
+    run_edit(cluster, services.objects_apply(cluster.pk, [a_node("c")]))
+    [warning] = browser.get("/c/test/problems/").context["warned"]
+    assert (warning.startswith("Forecast of “Drain a”"), "blocked" in warning) == (True, True)
 
 
 def test_a_cordon_does_not_hide_what_is_saved_with_it(cluster, browser):
@@ -260,16 +269,16 @@ def test_a_branch_has_its_parents_edits_and_that_of_a_mirror_has_none(cluster, b
 @pytest.mark.database
 def test_the_migration_finds_the_snapshot_and_the_edits_in_a_log(cluster):
     key, snapshot, autoscaled = cluster.pk, read_log(cluster).snapshot_seq, autoscaled_create()
-    settle_branch(autoscaled.pk)
+    finish_run(autoscaled)
     services.controllers_switch(key, on=True)
     workloads_scale(key, [WEB], 3)
-    settle_branch(key)
+    finish_run(cluster)
     services.nodes_cordon(key, ["a", "b"])
     services.nodes_cordon(key, ["b"], cordoned=False)
     services.objects_apply(key, [a_pod("undone")])
     services.undo(key)
     services.node_delete(key, "a")
-    settle_branch(key)
+    finish_run(cluster)
     actions = ["Enable controllers", "Scale from 0 to 3 default/web", "Cordon 2 Nodes", "Uncordon b", "Delete a"]
     starts = list(Edit.objects.values_list("first_seq", flat=True))
     migrate_again()

@@ -1,16 +1,20 @@
 """The rows and the paired lanes that draw an edit's effect."""
 
+import json
+
 import pytest
 
 from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.services.edits.draws import use_keyed_draws
 from scheduler.services.resources.workloads import workloads_scale
+from tests import twins
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.dashboard.board.picture.drawing import read_picture
 from tests.dashboard.board.table.reading import read_moves
+from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 
@@ -62,3 +66,15 @@ def test_only_a_tie_is_called_chance(tmp_path, admin_client, cpu, chance):
     services.objects_apply(cluster.pk, [build.node(f"new-{number}", "a", cpu) for number in range(9)])
     assert fetch_moves(admin_client)["old"] == -1
     assert read_lanes(admin_client) == [("web", chance or None, "1 pod goes elsewhere")]
+
+
+def test_a_reader_sees_that_a_masked_value_has_changed_but_not_the_value(tmp_path):
+    old, new = (twins.add_values(build.deployment("web", 3), secret) for secret in (twins.FIRST, twins.SECOND))
+    cluster = import_objects(tmp_path, [a_node("a"), old])
+    finish_run(cluster)
+    services.objects_apply(cluster.pk, [new])
+    frame = fetch_late_frame(log_in(create_user("mira", "viewer")), "test", lanes=1)
+    [line] = frame["table"]["lines"]
+    assert (line["arrived"], line["left"], line["ending"]) == (3, 3, "replaced")
+    assert frame["forecast_lanes"]["lanes"]
+    assert [secret in json.dumps(frame) for secret in (twins.FIRST, twins.SECOND)] == [False, False]

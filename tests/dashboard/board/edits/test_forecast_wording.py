@@ -2,7 +2,6 @@
 
 import msgspec
 import pytest
-from scheduler.compat.forecast_reasons import make_clause
 
 from scheduler import services
 from scheduler.models.what_if import WhatIfJob
@@ -140,19 +139,6 @@ def test_every_fate_says_would_only_before_the_run(pods):
         effects = [Effect(fate, WEB, pods)]
         assert " would " in describe_effects(effects)
         assert {"would", "is", "are"}.isdisjoint(describe_effects(effects, Tense.PAST).split())
-
-
-@pytest.mark.parametrize(
-    ("text", "clause"),
-    [
-        ("Its scheduler, `x`, is not simulated.", "its scheduler, x, is not simulated"),
-        ("NodePool general would exceed its limit", "NodePool general would exceed its limit"),
-        ("It fits. Its claim does not.", ""),
-        ("It would fit on each of the nodes if only they were all larger.", ""),
-    ],
-)
-def test_a_reason_is_a_whole_text_or_nothing(text, clause):
-    assert make_clause(text) == clause
 
 
 def test_the_reason_that_an_earlier_release_stored_becomes_a_sentence():

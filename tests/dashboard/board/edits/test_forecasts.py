@@ -3,12 +3,14 @@
 # ruff: noqa: F811
 import json
 import re
+from unittest.mock import Mock
 
 import pytest
 from django.utils.html import strip_tags
 
 from scheduler import services, store
 from scheduler.admin.action_page import CONFIRMED
+from scheduler.engine.errors import Refused
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.sources import Source
 from scheduler.models import Node, Pod
@@ -25,7 +27,7 @@ from scheduler.what_if.forecast.report import complete_result
 from tests import twins
 from tests.agreement.change_cases import generate_case
 from tests.dashboard.board.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
-from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last, get_last_edit
+from tests.dashboard.board.edits.forecasting import begin_change, finish_run, forecast_last, get_last_edit, run_edit
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
@@ -158,6 +160,18 @@ def test_run_does_not_seem_to_fix_what_it_lacks_the_cause_of(tmp_path):
     assert any("lacks the reason" in text for text in load_edit_warnings(cluster))
 
 
+@pytest.mark.parametrize("case", ["no controller", "webhook without pods"])
+def test_a_problem_whose_cause_is_not_simulated_is_still_named_after_unrelated_edits(tmp_path, case):
+    objects, _, code, _ = CASES[case]
+    cluster = import_objects(tmp_path, objects)
+    for name in ("first", "second"):
+        run_edit(cluster, services.objects_apply(cluster.pk, [a_node(name)]))
+    assert code in [finding.cause.code for finding in list_findings(cluster).values()]
+    state = store.state_at(cluster.pk)
+    state.validate()
+    assert (state.can_schedule, state.work.next_us()) == (False, None)
+
+
 def test_run_ends_a_reported_refusal_whose_cause_is_gone(tmp_path):
     status = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: team"}]}
     refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
@@ -180,6 +194,15 @@ def test_a_run_that_is_too_large_is_unknown(cluster, browser):
     assert read_answer(cluster) == ("unknown", "The run is too long to forecast.")
     assert forecast_last(cluster).outcome.is_cut_short
     assert browser.get("/c/test/edits/compare/").context["result"].verdict == "unknown"
+
+
+def test_a_forecast_that_fails_says_why_and_marks_nothing(tmp_path, admin_client, monkeypatch):
+    cluster = import_objects(tmp_path, WEB_ON_A)
+    services.nodes_drain(cluster.pk, ["a"])
+    monkeypatch.setattr("scheduler.services.trials.forecasts.get_pair", Mock(side_effect=Refused("the log is faulty.")))
+    frame = fetch_late_frame(admin_client, "test")
+    assert "No forecast: the log is faulty." in frame["status"]
+    assert ("forecast" in frame["stage"], frame["table"]["is_forecast"]) == (False, False)
 
 
 @pytest.mark.slow

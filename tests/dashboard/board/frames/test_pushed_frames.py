@@ -90,15 +90,10 @@ async def test_a_frame_carries_only_the_nodes_that_changed(cluster, monkeypatch,
         await socket.leave()
 
 
-async def test_only_a_lean_frame_lacks_the_parts_of_earlier_releases(cluster):
-    sockets = [await subscribe(), await subscribe("lean=1")]
-    whole, lean = [(await take(socket))["parts"]["timeline"] for socket in sockets]
-    assert whole["is_strip"]
-    assert whole["picture"]["lanes"]
-    assert "is_strip" not in lean
-    assert lean["picture"] is None
-    for socket in sockets:
-        await socket.leave()
+async def test_a_closed_timeline_has_no_picture(cluster):
+    browser = await subscribe()
+    assert (await take(browser))["parts"]["timeline"]["picture"] is None
+    await browser.leave()
 
 
 async def test_a_shared_frame_crosses_no_rights_masking_or_hidden_answers(cluster, monkeypatch):

@@ -63,11 +63,9 @@ def test_the_queries_of_a_kubectl_write_and_its_frames_are_bounded(ann, cluster,
         kube.create(DEPLOYMENTS, build_deployment(name, 1))
         with store.keep_summaries():
             status = read_status([viewer], cluster.pk)
-            presenter = FramePresenter(
-                status.clusters[cluster.pk], View("board", "/c/lab/"), status.rights[viewer], is_lean=True
-            )
+            presenter = FramePresenter(status.clusters[cluster.pk], View("board", "/c/lab/"), status.rights[viewer])
             assert presenter.present(status.stamps[viewer])["awaits_simulation"]
-        assert not client.get("/c/lab/late-frame.json?lean=1").json()["frame"]["awaits_simulation"]
+        assert not client.get("/c/lab/late-frame.json").json()["frame"]["awaits_simulation"]
 
     write_and_draw("first")
     for name in ("second", "third"):
@@ -88,7 +86,7 @@ def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_q
         with store.keep_summaries():
             status = read_status([viewer], cluster.pk)
             view, rights = View("board", "/c/lab/", opened=(), after=before), status.rights[viewer]
-            presenter = FramePresenter(status.clusters[cluster.pk], view, rights, is_lean=True)
+            presenter = FramePresenter(status.clusters[cluster.pk], view, rights)
             assert presenter.present(build_stamp(status.revision, rights))["cluster"]["seq"] == seq
         return seq
 

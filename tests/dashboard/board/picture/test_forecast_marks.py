@@ -1,7 +1,6 @@
 """After random edits, the board marks all that happens on the nodes that differ, and Run then does that."""
 
 import random
-import re
 from collections import Counter
 from typing import NamedTuple
 
@@ -20,6 +19,7 @@ from scheduler.what_if.forecast.table import get_table
 from scheduler.what_if.shared_launches import align_launches
 from tests.dashboard.board.dock.builders import WEB, send_edit
 from tests.dashboard.board.edits.forecasting import annotate, finish_run, get_last_edit
+from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.engine.workload_world import a_template
 from tests.reports.drawn_picture import read_drawn_nodes
 from tests.sampling import IS_FULL
@@ -49,17 +49,14 @@ def create(name):
     return cluster
 
 
-def fetch_frame(client, cluster):
-    path = cluster.get_absolute_url()
-    return client.get(f"{path}late-frame.json", {"path": path}).json()["frame"]
-
-
 def read_board(frame):
-    """Return the pieces on the nodes, and the workloads in the table."""
+    """Return the pieces on the nodes, and the workloads that the table's forecast changes."""
+    lines = frame["table"]["lines"] if frame["table"]["is_forecast"] else ()
+    workloads = [line["key"] for line in lines if line["place"] in ("worse", "changed", "gone")]
     if picture := frame["picture"]:
-        return list(read_picture(picture)), re.findall(r'data-select="workload:(.*?)"', picture["harmed"])
-    forecast = frame["stage"].get("forecast", {"nodes": {}, "differences": []})
-    return list(read_rows(frame["stage"]["nodes"], forecast["nodes"])), [row["key"] for row in forecast["differences"]]
+        return list(read_picture(picture)), workloads
+    forecast = frame["stage"].get("forecast", {"nodes": {}})
+    return list(read_rows(frame["stage"]["nodes"], forecast["nodes"])), workloads
 
 
 def read_rows(rows, marks):
@@ -140,7 +137,7 @@ def check_last_edit(client, cluster):
     """Run the cluster, and return the number of marked pods."""
     cluster.refresh_from_db()
     edit, present = get_last_edit(cluster), store.state_at(cluster.pk)
-    frame = fetch_frame(client, cluster)
+    frame = fetch_late_frame(client, cluster.name)
     pieces, workloads = read_board(frame)
     pair = forecasts.get_pair(cluster, [edit])
     table = get_table(pair)
@@ -153,9 +150,10 @@ def check_last_edit(client, cluster):
     align_launches(without, end)
     final, unedited, summaries = count_replicas(end), count_replicas(without), summarize_workloads(end)
     assert count_listed(table) == count_moves(final - unedited, unedited - final)
+    lines = {line["key"]: line for line in frame["table"]["lines"]}
     for row in table.rows:
-        summary = summaries.get(row.owner)
-        assert (row.ready_with, row.pending) == ((summary.figure, len(summary.pending)) if summary else ("", 0))
+        line, summary = lines["/".join(row.owner)], summaries.get(row.owner)
+        assert (line["after"], line["pending"]) == ((summary.figure, len(summary.pending)) if summary else ("", 0))
 
     now, changed = count_replicas(present), {node for node, _, _ in count_listed(table)}
     to_come = count_moves(final - now, (now - final) + count_ending(present, end))
@@ -172,7 +170,7 @@ def test_the_board_marks_the_table_and_run_does_what_it_says(admin_client, name,
     for _ in range(rng.randrange(1, 14) if seed % 2 else 0):
         services.take_step(cluster.pk)
     annotate(cluster)
-    pieces, workloads = read_board(fetch_frame(admin_client, cluster))
+    pieces, workloads = read_board(fetch_late_frame(admin_client, cluster.name))
     assert (workloads, [piece for piece in pieces if piece.sign]) == ([], [])
     for _ in range(2):  # the second edit follows a whole run
         seq = read_head(cluster)
@@ -194,7 +192,7 @@ def test_a_restart_on_a_full_node_marks_each_old_and_each_new_pod(admin_client, 
 
 
 def count_marks(client, cluster):
-    pieces, _ = read_board(fetch_frame(client, cluster))
+    pieces, _ = read_board(fetch_late_frame(client, cluster.name))
     return Counter((piece.node, piece.sign) for piece in pieces if piece.sign for _ in range(piece.pods))
 
 

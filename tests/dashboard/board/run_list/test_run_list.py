@@ -296,7 +296,7 @@ def test_the_pods_of_a_deleted_node_are_not_evicted(admin_client):
     settle(cluster)
     services.objects_delete(cluster.pk, [("Node", "", "node-0")])
     for _ in ("forecast", "result"):
-        frame = admin_client.get("/c/demo/late-frame.json", {"lean": 1}).json()["frame"]
+        frame = admin_client.get("/c/demo/late-frame.json").json()["frame"]
         assert [line["place"] for line in frame["table"]["lines"]] == ["worse", "changed"]
         assert "evict" not in str([frame["table"], frame["run_list"], frame["stage"].get("now")]).lower()
         settle(cluster)
