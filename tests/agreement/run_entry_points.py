@@ -1,7 +1,4 @@
-"""Plays one change through Step, Run, `simulate`, a forecast and what-if.
-
-Run is the reference. A settled edit and a replay, which only released routes offer, must end as it does.
-"""
+"""Plays one change through Step, Run, `simulate`, a forecast, what-if and its Try. Run is the reference."""
 
 import json
 from collections import Counter
@@ -12,8 +9,6 @@ from unittest.mock import patch
 
 from scheduler import services, store
 from scheduler.analysis.expansion import list_unapplied
-from scheduler.compat.settled_edits import settle_edit
-from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.commands import InitializeObjects
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.kinds import identify_manifest
@@ -21,14 +16,16 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.state.disruption import is_ready
 from scheduler.management import simulating
 from scheduler.runner import Runner
-from scheduler.services.loading.branch import BranchEdit
+from scheduler.services.analyses import what_if
+from scheduler.services.trials.forecasts import get_pair
 from scheduler.services.writing.projection import differences
-from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Question
-from tests.dashboard.board.edits.forecasting import forecast_last
+from tests.dashboard.board.edits.forecasting import forecast_last, get_last_edit
+from tests.dashboard.what_if.trying import try_case
 from tests.scheduler.commands import written
 from tests.scheduler.runner.running import turns
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if.asking import ask_command, read
 
 _numbers = count()
@@ -106,14 +103,15 @@ def step_to_end(cluster):
     return store.state_at(cluster.pk)
 
 
-def ask_and_branch(cluster, question):
-    """Return the result, the final state, and the branch that replays it."""
-    analysis = Analysis(store.state_at(cluster.pk), question)
+def ask_and_try(cluster, question):
+    """Ask the question and make its case an edit of the cluster. Return the what-if's verdict and final state."""
+    cluster.refresh_from_db()
+    job = what_if.start_job(cluster, question)
     with patch.object(Assessment, "finish", autospec=True, side_effect=Assessment.finish) as finish:
-        outcome = analysis.run(analysis.plan()[0])
-    start = partial(start_branch, steps=outcome.steps, name="what-if", inputs=question.autoscaler_inputs)
-    edit = BranchEdit(start, "replay", "replay")
-    return outcome.result, finish.call_args_list[0].args[0].run.after, services.cluster_branch(cluster.pk, edit=edit)
+        run_waiting_tasks(job.pk)
+    job.refresh_from_db()
+    try_case(job)
+    return job.verdict, finish.call_args_list[0].args[0].run.after
 
 
 def _simulate(objects, change, folder, grace_periods):
@@ -132,19 +130,16 @@ def play_everywhere(objects, change, folder, *, grace_periods=False, controllers
         change.edit(cluster := create())
         states[way] = play(cluster)
     if not grace_periods:
-        cluster = create()
         if change.question:
-            result, states["what-if"], branch = ask_and_branch(cluster, change.question)
-            states["replay"] = run_to_end(branch)
-            verdicts.add(result.verdict)
-        head = change.edit(cluster).last_seq
+            verdict, states["what-if"] = ask_and_try(cluster := create(), change.question)
+            verdicts |= {verdict, forecast_last(cluster).outcome.verdict}
+            states["Try"] = run_to_end(cluster)
+        change.edit(cluster := create())
         verdicts.add(forecast_last(cluster).outcome.verdict)
-        settle_edit(cluster.pk, head)
-        states["edit"] = store.state_at(cluster.pk)
-        verdicts.add(cluster.edits.last().outcome["verdict"])
+        states["forecast"] = get_pair(cluster, [get_last_edit(cluster)]).edited.after
     counts = {way: count_pods(state) for way, state in states.items()}
     for pods in () if controllers else counts.values():  # an eviction then recreates a StatefulSet's pods out of turn
         pods.pop("app:1 Pending", None)
     assert counts == dict.fromkeys(counts, counts["Run"]), counts
-    assert len(verdicts) <= 1, (verdicts, cluster.edits.last().outcome)
+    assert len(verdicts) <= 1, verdicts
     return min(verdicts, default=None), counts["Run"]

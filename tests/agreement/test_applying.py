@@ -14,6 +14,7 @@ from scheduler.models import KubeObject
 from scheduler.what_if.releases.merge import LAST_APPLIED
 from tests.agreement.what_if_entry_points import ask_everywhere
 from tests.dashboard.roles import ApiClient
+from tests.dashboard.what_if.trying import try_pod_fix
 from tests.sampling import sample_cases
 from tests.scheduler.admin.admin_page import errors, save
 from tests.scheduler.assistant_client import Assistant
@@ -133,10 +134,8 @@ def test_a_fix_may_recreate_a_statefulset_with_another_claim_template():
     cluster = services.cluster_create("shop", objects, settings={"controllers": True})
     with store.reading(cluster.pk) as state:
         later = AdvanceClock(state.now_us + 1_000_000)
-    seq = services.execute(cluster.pk, later).last_seq
+    services.execute(cluster.pk, later)
     with store.reading(cluster.pk) as state:
         fix = next(tried.fix for tried in Search(state, "default/web-0").tried() if "`fast`" in tried.fix.title)
-    (claim,) = get_row(services.fix_branch(cluster.pk, seq, "default/web-0", fix.id)).manifest["spec"][
-        "volumeClaimTemplates"
-    ]
+    (claim,) = get_row(try_pod_fix(cluster, "default/web-0", fix.id)).manifest["spec"]["volumeClaimTemplates"]
     assert claim["spec"]["storageClassName"] == "fast"

@@ -10,7 +10,8 @@ from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.fixes.scaling_trial import review_scaling
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.baseline import Baseline
-from scheduler.what_if.releases.installation import apply_release
+from scheduler.what_if.question import Question
+from scheduler.what_if.releases.installation import Installation
 from tests.autoscaler_inputs import POOL, a_pool
 from tests.diagnosis.autoscaled import Dump
 from tests.scheduler.commands import run
@@ -52,7 +53,7 @@ def test_new_nodes_that_use_up_a_limit_with_room_to_spare_are_doubted_everywhere
     baseline = Baseline(load(a_cluster(a_pool(spec={"limits": {"cpu": "20"}}))), inputs=AutoscalerInputs())
     run = baseline.start_run("Rolling out")
     assessment = Assessment(baseline, run)
-    apply_release(assessment, read([deployment("web", 3, "2500m")]))
+    Installation(assessment, Question("apply", read([deployment("web", 3, "2500m")]))).start()
     run.settle()
     result = assessment.finish().result
     (left,) = (found for found in run.after.pods.values() if not found.node_name)

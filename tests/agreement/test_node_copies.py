@@ -8,8 +8,8 @@ from scheduler import services, store
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.models import Node
-from scheduler.services.trials.fixes import fix_branch
 from tests.agreement.what_if_entry_points import ask_everywhere
+from tests.dashboard.what_if.trying import try_pod_fix
 from tests.scheduler.admin.admin_page import run_action
 from tests.scheduler.commands import run
 from tests.what_if.asking import load
@@ -80,11 +80,11 @@ def test_a_pod_fits_on_every_copy_of_a_node_or_on_none(case, capsys, admin_clien
     assert answers == dict.fromkeys(answers, fits)
 
 
-def test_the_branch_of_a_fix_has_the_csinode_of_its_new_node(capsys):
+def test_a_tried_fix_has_the_csinode_of_its_new_node(capsys):
     cluster = services.cluster_create("shop", need_two_volumes(2))
     (explained,) = json.loads(run(capsys, "explain", "--cluster", "shop", "--fixes", "-o", "json").out)
     fix = next(fix for fix in explained["fixes"] if fix["kind"] == "add-node")
-    with store.reading(fix_branch(cluster.pk, cluster.seq, "default/new", fix["id"]).pk) as state:
+    with store.reading(try_pod_fix(cluster, "default/new", fix["id"]).pk) as state:
         assert state.cluster.get("CSINode", "", "a-copy").spec.drivers[0].allocatable.count == 2
 
 

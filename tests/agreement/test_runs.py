@@ -9,7 +9,7 @@ from scheduler import services, store
 from scheduler.selectors.problems import get_audit
 from scheduler.what_if.comparison import compare_states
 from tests.agreement.run_entry_points import (
-    ask_and_branch,
+    ask_and_try,
     count_pods,
     create_cluster,
     delete,
@@ -132,10 +132,11 @@ def test_a_change_ends_alike_everywhere(case, tmp_path):
     assert play_everywhere([*NODES, *objects], change, tmp_path) == expected
 
 
-def test_a_replayed_outage_ends_when_the_node_is_back():
-    _, _, branch = ask_and_branch(create_cluster([*NODES, *running(WEB, *"aa")]), set_readiness("a").question)
-    set_readiness("a", "True").edit(branch)
-    state = run_to_end(branch)
+def test_a_tried_outage_ends_when_the_node_is_back():
+    cluster = create_cluster([*NODES, *running(WEB, *"aa")])
+    ask_and_try(cluster, set_readiness("a").question)
+    set_readiness("a", "True").edit(cluster)
+    state = run_to_end(cluster)
     assert count_pods(state) == {"app:1 a": 2}
     assert state.cluster.get("Node", "", "a").taints == []
 

@@ -2,6 +2,7 @@
 
 import json
 import re
+from typing import get_args
 
 import pytest
 from django.core.management import CommandError
@@ -10,7 +11,7 @@ from dashboard.api.v1 import what_if as api
 from scheduler import services
 from scheduler.models.what_if import WhatIfJob
 from scheduler.what_if.analysis import SOLVERS
-from scheduler.what_if.question import COMMON_OPTIONS, KINDS, OPTIONS, USAGES
+from scheduler.what_if.question import COMMON_OPTIONS, OPTIONS, USAGES, Kind
 from tests.agreement.what_if_entry_points import ask_everywhere
 from tests.dashboard.roles import ApiClient
 from tests.scheduler.assistant_client import Assistant
@@ -119,9 +120,9 @@ def test_an_option_at_its_limit_gives_one_result(capsys, tmp_path, admin_client,
 
 @pytest.mark.slow
 def test_every_question_has_a_usage_a_solver_and_a_form(admin_client, cluster):
-    pages = "".join(admin_client.get("/c/shop/what-if/", {"question": kind}).text for kind in KINDS)
+    pages = "".join(admin_client.get("/c/shop/what-if/", {"question": kind}).text for kind in get_args(Kind))
     forms = re.findall(r'name="kind" value="([^"]+)"', pages)
-    assert set(KINDS) == set(USAGES) == set(SOLVERS) == set(forms)
+    assert set(get_args(Kind)) == set(USAGES) == set(SOLVERS) == set(forms)
     assert {*COMMON_OPTIONS, *(name for usage in USAGES.values() for name in usage.options)} == set(OPTIONS)
 
 

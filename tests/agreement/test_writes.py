@@ -6,13 +6,10 @@ import uuid
 import pytest
 
 from scheduler import services
-from scheduler.compat import writes as released
 from scheduler.engine.admission.writes import list_change_errors, list_manifest_errors
 from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.schema import _load_structs
-from scheduler.engine.validation.services import ServiceFields
 from scheduler.engine.validation.structs import _RULES
-from scheduler.engine.validation.templates import TemplateSpec
 from scheduler.manifests.admit import kind_of
 from scheduler.models import Cluster
 from scheduler.services.writing.projection.tables import select_row
@@ -206,11 +203,3 @@ def test_a_legal_workload_fails_if_its_pods_are_refused():
     pinned = deployment("web", 1, nodeName="a", schedulingGates=[{"name": "wait"}])
     assert list_manifest_errors("Deployment", pinned) == []
     assert ask([node("a")], "apply", [pinned]).verdict == "fails"
-
-
-def test_the_released_checks_still_answer():
-    changed = merge_patch(RUNNING, {"spec": {"nodeSelector": {"a": "b"}}})
-    assert [len(list(released.find_pod_changes(RUNNING, new))) for new in (RUNNING, changed)] == [0, 1]
-    assert [error.path for error in released.find_strict_changes("Pod", RUNNING, changed)] == ["spec"]
-    assert [error.path for error in released.validate_service(ServiceFields())] == ["ports"]
-    assert [error.path for error in released.validate_pod_spec(TemplateSpec(hostname="A"))] == ["hostname"]
