@@ -16,7 +16,6 @@ from scheduler import store
 from scheduler.admin.navigation import is_cluster_part
 from scheduler.models import Cluster, Job
 from scheduler.models.access import ApiToken
-from scheduler.models.edit import Edit
 from tests.autoscaler_inputs import a_type, encode
 from tests.scheduler.builders import a_pod
 
@@ -87,8 +86,6 @@ def build_url(route, user, target):
         values["number"] = target["job"]
     if "what-if" in route.name:
         values["number"] = target["analysis"]
-    if route.name.startswith("edit-"):
-        values["number"] = Edit.objects.last().last_seq
     if route.name == "token-revoke":
         values["number"] = ApiToken.objects.get(user=user).pk
     if {"object_id", "id"} & set(route.parameters):

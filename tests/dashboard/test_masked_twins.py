@@ -10,7 +10,6 @@ from django.db import transaction
 
 from dashboard.learn.lesson import load_library, read_lesson_text
 from scheduler import services, store
-from scheduler.compat.settled_edits import request_run, settle_edit
 from scheduler.engine.commands import Schedule, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.manifests.export import cluster_objects
@@ -21,6 +20,7 @@ from scheduler.services.writing.commit import execute
 from scheduler.store.visibility import limit_values
 from tests import sensitive, twins
 from tests.dashboard import routes
+from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.board.frames.fetching import fetch_status_text
 from tests.dashboard.twin_clusters import (
     JOBS,
@@ -62,7 +62,7 @@ def export_settled_cluster():
     """Both twins are made from this text, so that their template hashes are equal too."""
     with transaction.atomic():
         cluster = create_cluster([*twins.build_cluster(sensitive.CANARY), *sensitive.build_objects()])
-        settle_edit(cluster.pk, request_run(cluster.pk))
+        finish_run(cluster)
         text = json.dumps(list(cluster_objects(cluster)))
         transaction.set_rollback(True)
     store.forget()
@@ -145,12 +145,12 @@ def test_a_result_that_read_no_value_is_shown_but_its_values_cannot_be_reused(re
 
 @pytest.mark.slow
 def test_a_result_that_read_the_values_of_its_release_is_only_for_its_author(reader, operator):
-    create_cluster([*twins.build_cluster(SECOND), *twins.PROBE])
+    cluster = create_cluster([*twins.build_cluster(SECOND), *twins.PROBE])
     number = ask(reader, release([twins.build_web("mine", image="app:2")]))
     assert (read_result(reader, number)["verdict"], read_result(operator, number)["verdict"]) == ("fails", "unknown")
-    for action in ("try", "branch"):
-        assert "withheld" in operator.post(f"/c/demo/what-if/{number}/{action}/", follow=True).text
-    assert Cluster.objects.count() == 1
+    refusal = operator.post(f"/c/demo/what-if/{number}/try/")
+    assert (refusal.status_code, "withheld" in refusal.context["refusal"]) == (409, True)
+    assert Cluster.objects.get().seq == cluster.seq
 
 
 @pytest.mark.slow
@@ -160,9 +160,11 @@ def test_an_operator_learns_no_value_from_an_edit(rules, operator):
         url = page(KubeObject, "change", KubeObject.objects.get(kind="Deployment", name="web").pk) + "?_drawer=1"
         preview = operator.post(url, edited(opened(operator, url), KubeObject, replicas=2) | {"_preview": "1"})
         texts = [preview.json()["text"]]
-        for replicas, query in ((2, ""), (3, "?settle=1")):
-            response = operator.post(SCALE + query, {"replicas": replicas}, follow=True)
+        for replicas in (2, 3):
+            response = operator.post(SCALE, {"replicas": replicas}, follow=True)
             texts += [*map(str, response.context["messages"]), fetch_status_text(operator, "demo")]
+        finish_run(cluster)
+        texts.append(fetch_status_text(operator, "demo"))
         assert "withheld" in operator.get("/c/demo/problems/").text
         return texts, Pod.objects.count()
 
@@ -179,21 +181,22 @@ def test_the_admin_filters_by_masked_columns_only_with_the_permission(operator, 
     assert administrator.get(page(Pod), {"manifest__regex": "madeup"}).context["cl"].result_count == 2
 
 
-def test_the_branch_of_a_masked_analysis_has_the_real_values(operator):
+def test_try_gives_a_masked_analysis_the_real_values(operator):
     create_cluster(twins.build_cluster(FIRST))
     number = ask(operator, release([twins.build_web("mine")]))
-    operator.post(f"/c/demo/what-if/{number}/branch/")
-    web = KubeObject.objects.exclude(cluster__name="demo").get(kind="Deployment", name="web").manifest
+    operator.post(f"/c/demo/what-if/{number}/try/")
+    web = KubeObject.objects.get(kind="Deployment", name="web").manifest
     assert web["spec"]["template"]["spec"]["containers"][0]["args"] == ["--token=mine"]
     assert FIRST in str(web["metadata"]["annotations"])
     assert "masked" not in str(web)
 
 
-def test_a_masked_download_is_not_replayed_over_the_real_values(operator):
-    create_cluster(twins.build_cluster(FIRST))
+def test_a_masked_download_is_not_tried_over_the_real_values(operator):
+    cluster = create_cluster(twins.build_cluster(FIRST))
     number = ask(operator, release([operator.get("/api/v1/clusters/demo/objects/Deployment/web").json()]))
-    assert "Give the real values" in operator.post(f"/c/demo/what-if/{number}/replay/", follow=True).text
-    assert Cluster.objects.count() == 1
+    refusal = operator.post(f"/c/demo/what-if/{number}/try/").context["refusal"]
+    assert refusal == "This would write <masked> to Deployment default/web, so it was not tried."
+    assert Cluster.objects.get().seq == cluster.seq
 
 
 def test_a_workload_from_a_masked_state_is_not_written_back():

@@ -2,16 +2,19 @@
 
 import json
 import re
+from unittest.mock import AsyncMock
 
 import pytest
 import yaml
-from dashboard.compat.delta import encode_update
+from asgiref.sync import sync_to_async
 from django.contrib import admin
 from django.contrib.auth.models import Permission, User
 from django.test import Client
 from django.urls import URLResolver, reverse
 
+from config.asgi import application
 from dashboard import urls
+from dashboard.board.frames.consumers import FrameConsumer
 from dashboard.pods.presenters import fixes
 from scheduler import services
 from scheduler.admin.packing import unpacked
@@ -19,12 +22,12 @@ from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
-from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDeployment
-from scheduler.models.edit import Edit
+from scheduler.models import Case, Cluster, Event, Job, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.analyses import what_if
 from tests.autoscaler_inputs import a_pool
+from tests.dashboard.sockets import Socket
 from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.what_if_tasks import run_waiting_tasks
@@ -124,9 +127,9 @@ def fetch_dashboard(client, case, **query):
         named = {"pod": "default/app", "fix": fix["id"]} if name == "fix-result" else {}
         if name == "dock":
             named = {"select": "pod:default/app"}
+        if name == "edit-forecast-message":
+            named = {"since": 1, "until": Cluster.objects.get(name="demo").seq}
         values["number"] = WhatIfJob.objects.get().pk if name.startswith("what-if") else 1
-        if name.startswith("edit-"):
-            values["number"] = Edit.objects.filter(cluster__name="demo").last().last_seq
         own = values | ({"kind": "StatefulSet", "name": "db"} if name.startswith("workload") else {})
         url = reverse(name, kwargs={key: own.get(key, "unknown") for key in parameters})
         yield name, client.get(url, {"node": "app", "q": "app", "present": "", "yaml": "", **named, **query})
@@ -151,7 +154,6 @@ def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, edi
         responses = dict(fetch_dashboard(client, case, **query))
         assert [name for name, response in responses.items() if CANARY in read_body(response)] == []
         missing = [name for name, response in responses.items() if response.status_code == 404]
-        missing = [name for name in missing if not name.startswith("edit-forecast-")]  # see edits/test_forecasts.py
         missing.remove("what-if-profile")  # it needs another kind of job
         assert all(name.startswith("mirror") for name in missing), missing
     question = what_if.parse_question({"kind": "profile", "restarts": 1, "seeds": 1, "to": "headroom"})
@@ -164,7 +166,30 @@ def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, edi
     for name in missing:
         response = editor.get(reverse(name, args=["demo"]))
         assert (response.status_code, CANARY in read_body(response)) == (200, False)
-    assert CANARY not in encode_update(cluster.pk, 1, cluster.seq)
+
+
+@pytest.mark.slow
+@pytest.mark.sqlite_only
+@pytest.mark.django_db(transaction=True)
+async def test_the_socket_reveals_no_value_at_any_event(history, cluster, editor, monkeypatch):
+    monkeypatch.setattr(FrameConsumer, "remind", AsyncMock())  # a poll may fall between a frame and its acknowledgement
+    cookie = f"sessionid={editor.cookies['sessionid'].value}"
+    headers = {"host": "localhost", "origin": "http://localhost", "cookie": cookie}
+    socket = Socket(application, "/ws/c/demo/frames/", headers, "127.0.0.1")
+    assert await socket.connect()
+    assert (await socket.hear())["type"] == "hello"
+
+    async def check_frame():
+        text = await socket.text()
+        assert (json.loads(text)["type"], CANARY in text) == ("frame", False)
+
+    for number, moment in enumerate([*(f"at={seq}" for seq in range(1, cluster.seq + 1)), ""], 1):
+        await socket.say(json.dumps({"type": "view", "id": number, "query": f"lanes=1&pod=default/app&{moment}"}))
+        await check_frame()
+    await socket.say('{"type": "ack"}')
+    await sync_to_async(services.objects_apply)(cluster.pk, [build_pod("pushed")])
+    await check_frame()
+    await socket.leave()
 
 
 @pytest.mark.slow
