@@ -1,4 +1,4 @@
-"""Something leads to each page route. One that only a release still needs belongs in `dashboard/compat/urls.py`."""
+"""Something leads to each page route."""
 
 import ast
 import re
@@ -9,12 +9,9 @@ import pytest
 from django.urls import URLPattern
 
 from dashboard import urls
-from dashboard.compat import urls as compat
 
 ROOT = Path(__file__).parents[2]
-COMPAT = [*compat.cluster_patterns, *compat.urlpatterns]
 ALL = [route for route in (*urls.cluster_patterns, *urls.urlpatterns) if isinstance(route, URLPattern)]
-LIVE = [route for route in ALL if route not in COMPAT]
 NOT_LINKS = {"urls.py", "load.py"}  # they list routes
 
 # Where the end of an address is too short to recognize or is shared by several routes: the file and its text.
@@ -39,21 +36,21 @@ BUILT_ADDRESSES = {
 }
 
 
-def read_live_files(*patterns):
+def read_files(*patterns):
     paths = (path for pattern in patterns for path in ROOT.glob(pattern))
-    return [path.read_text() for path in paths if "compat" not in path.parts and path.name not in NOT_LINKS]
+    return [path.read_text() for path in paths if path.name not in NOT_LINKS]
 
 
 @cache
 def read_linking_text():
-    return "\n".join(read_live_files("templates/**/*.html", "static/js/**/*.js"))
+    return "\n".join(read_files("templates/**/*.html", "static/js/**/*.js"))
 
 
 @cache
 def list_reversed_names():
     """Return the names in `url` tags, and in calls of `reverse`, `redirect` and the navigation's `Page`."""
     names = set(re.findall(r"""{% url ['"]([\w-]+)""", read_linking_text()))
-    for source in read_live_files("dashboard/**/*.py", "scheduler/admin/**/*.py"):
+    for source in read_files("dashboard/**/*.py", "scheduler/admin/**/*.py"):
         for call in (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Call)):
             if getattr(call.func, "id", "") in ("reverse", "redirect", "Page") and call.args:
                 names |= {node.value for node in ast.walk(call.args[0]) if isinstance(node, ast.Constant)}
@@ -79,11 +76,5 @@ def is_linked(route):
 
 
 @pytest.mark.slow
-def test_something_links_to_each_live_route():
-    assert [route.name for route in LIVE if not is_linked(route)] == []
-
-
-@pytest.mark.sweep
-@pytest.mark.parametrize("route", COMPAT, ids=lambda route: route.name)
-def test_nothing_links_to_a_compat_route(route):
-    assert not is_linked(route)
+def test_something_links_to_each_route():
+    assert [route.name for route in ALL if not is_linked(route)] == []

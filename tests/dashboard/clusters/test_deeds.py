@@ -4,7 +4,7 @@ import pytest
 from django.contrib.auth.models import User
 
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
-from dashboard.pods.presenters.history import load_history
+from dashboard.pods.presenters.story import load_pod_life
 from scheduler.admin.node_actions import taint
 from scheduler.models import Event, Node, Pod
 from scheduler.services import (
@@ -95,7 +95,9 @@ def test_what_controllers_did_is_not_credited_to_the_user(cluster):
     pod = Pod.objects.filter(name__startswith="api").first()
     history = versions(cluster.pk, ("Pod", "default", pod.name))
     assert [version.actor for version in history] == ["the simulation", "the scheduler", "a controller"]
-    assert load_history(cluster.pk, pod.key, history[0].seq)[-1].detail == "by a controller"
+    cluster.refresh_from_db()
+    created = load_pod_life(cluster, pod.key).entries[0]
+    assert (created.cause, created.details) == (f"created for ReplicaSet `{pod.name.rpartition('-')[0]}`", [])
 
 
 def test_a_user_drains_and_deletes_but_a_controller_evicts_for_a_taint():

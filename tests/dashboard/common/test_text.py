@@ -6,15 +6,12 @@ from dashboard.common.formatting import (
     age,
     count,
     format_clock,
-    format_cores,
     format_percent,
     join_words,
     parse_timestamp,
     quantity,
 )
-from dashboard.templatetags.imports import column, marked
-from scheduler.compat.text import format_readable
-from scheduler.engine.formatting import format_memory
+from dashboard.templatetags.imports import column, highlight
 
 SECOND = 1_000_000
 
@@ -62,31 +59,6 @@ def test_quantities_are_kubernetes_own(resource, amount, text):
     assert quantity(resource, amount) == text
 
 
-def test_large_memory_is_told_in_whole_units():
-    assert format_memory(212 * (1 << 30) + 12345) == "≈212Gi"
-    assert format_memory(17920 << 20) == "17.5Gi"
-    assert format_memory(-(17920 << 20)) == "-17.5Gi"
-    assert format_memory(700 << 20) == "700Mi"
-    assert format_memory(8 << 30) == "8Gi"
-    assert format_memory(17) == "17"
-
-
-@pytest.mark.parametrize(
-    ("resource", "amount", "text"),
-    [
-        ("memory", 16393244 << 10, "16009Mi"),
-        ("memory", 30464 << 20, "30464Mi"),
-        ("memory", -(8004636 << 10), "-7818Mi"),
-        ("memory", 5 << 10, "5Ki"),
-        ("hugepages-2Mi", 12345678901, "11773Mi"),
-        ("cpu", 1234567, "1234567m"),
-        ("example.com/ids", 1234567890, "1234567890"),
-    ],
-)
-def test_bytes_that_kubelets_count_in_kibibytes_are_told_in_mebibytes(resource, amount, text):
-    assert format_readable(resource, amount) == text
-
-
 def test_percent_is_rounded_down_and_silent_without_a_whole():
     assert format_percent(999, 1000) == "99%"
     assert format_percent(1, 0) == ""
@@ -123,11 +95,7 @@ def test_words():
     ],
 )
 def test_a_fault_marks_the_field_that_it_is_about(line, message, mark):
-    before, marked_part, after = marked(line, message)
+    fault = {"message": message, "excerpt": [[4, line]]}  # as an earlier release stored it, without a path
+    before, marked_part, after = highlight(fault)
     assert (marked_part, before + marked_part + after) == (mark, line)
-    assert column({"message": message, "excerpt": [[4, line]]}) == line.index(mark) + 1
-
-
-@pytest.mark.parametrize(("milli", "told"), [(9_999, "9999m"), (10_000, "10"), (15_890, "≈15"), (1_200_000, "1,200")])
-def test_cores_that_are_rounded_say_so(milli, told):
-    assert format_cores(milli) == told
+    assert column(fault) == line.index(mark) + 1

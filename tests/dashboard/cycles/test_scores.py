@@ -3,8 +3,7 @@
 import numpy as np
 import pytest
 
-from dashboard.compat.cycle_data import search_score_rows
-from dashboard.cycles.presenters.scores import SINGLE_ROWS, TOP_ROWS, ScoreMatrix, score_rows
+from dashboard.cycles.presenters.scores import SINGLE_ROWS, TOP_ROWS, ScoreMatrix, pick_rows, score_rows
 from dashboard.cycles.schemas import ScoreRows
 from tests.dashboard.shapes import faults
 
@@ -66,19 +65,13 @@ def test_one_node_above_the_limit_makes_rows_of_one_and_two():
     assert faults(rows, ScoreRows) == []
 
 
-def test_a_node_of_a_bin_is_found_by_its_name_with_its_own_scores_and_its_rank_among_all():
+def test_a_node_of_a_bin_is_picked_with_its_own_scores_and_its_rank_among_all():
     many = made(totals=list(range(2000)))
-    rows = search_score_rows(many, "N70", 5)
+    rows = pick_rows(many, [709, 708, 707, 706, 705])
     assert rows["names"] == ["n709", "n708", "n707", "n706", "n705"]
     assert rows["totals"] == [709, 708, 707, 706, 705]
     assert rows["rank"] == [1291, 1292, 1293, 1294, 1295]
     assert rows["weighted"] == [[1418, 1416, 1414, 1412, 1410], None]
     assert set(rows["bins"]) == {1}
     assert faults(rows, ScoreRows) == []
-    assert search_score_rows(many, "nobody", 5)["names"] == []
-
-
-def test_a_search_ignores_the_case_of_node_names():
-    scores = made([1, 2])
-    scores.names[0] = "GPU-1"
-    assert search_score_rows(scores, "gpu", 5)["names"] == ["GPU-1"]
+    assert pick_rows(many, [])["names"] == []

@@ -8,8 +8,8 @@ from io import StringIO
 import pytest
 from django.core.management import CommandError, call_command
 
+from dashboard.pods.presenters.story import load_pod_life
 from scheduler import services, store
-from scheduler.compat.pod_history import build_pod_history
 from scheduler.engine.commands import PopPod
 from scheduler.engine.errors import Refused
 from scheduler.execution import live_clock
@@ -319,8 +319,9 @@ def test_a_rejection_is_told_once_and_not_as_the_end_of_a_lifetime(cluster, kube
     start = read_seq(cluster)
     bind(mine, "a", "node-0")
     assert list_steps(cluster, start) == ["`mine` binds `default/a` to `node-0`, whose kubelet rejects it: OutOfcpu."]
-    log = next(History(cluster, Position(start)).iterate_next_steps()).events
-    assert build_pod_history(log, "default/a")[-1].sentence == "Failed: OutOfcpu."
+    cluster.refresh_from_db()
+    *_, rejected, gone = load_pod_life(cluster, "default/a").entries
+    assert (rejected.title, gone.title, gone.cause) == ("OutOfcpu", "Gone", "it failed")
 
 
 def test_a_missing_node_and_the_pod_of_the_open_cycle_are_refused_and_another_cycle_finishes_first(cluster, kube, mine):

@@ -3,16 +3,14 @@
 import random
 
 import pytest
-from scheduler.compat.what_if_branch import start_branch
 
 from dashboard.lanes.presenters.axis import Axis
 from scheduler import services, store
+from scheduler.services.analyses import what_if
 from scheduler.services.edits.reruns import edit_at
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.loading.retention import prune_history
 from scheduler.services.trials.forecasts import get_forecast, list_edits_since, save_forecast
-from scheduler.services.writing.commit import write
-from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
 from tests.dashboard.board.frames.fetching import fetch_status, fetch_timeline
 from tests.dashboard.board.status.status_line import read_detail
@@ -23,6 +21,7 @@ from tests.scheduler.mirror.feed import Feed, change_randomly
 from tests.scheduler.random_life import Life
 from tests.scheduler.run_stories import FRONT, begin_rollout, build_template, change, finish
 from tests.scheduler.selectors.lives_check import check_run
+from tests.scheduler.what_if_tasks import run_waiting_tasks
 
 pytestmark = pytest.mark.django_db
 
@@ -127,10 +126,11 @@ def test_a_rollout_that_cannot_finish_says_so_and_a_rollback_and_scaling_are_tol
 
 
 @pytest.mark.slow
-def test_a_replayed_outage_names_the_cause_of_its_evictions_and_one_time_for_each_step(admin_client):
+def test_a_tried_outage_names_the_cause_of_its_evictions_and_one_time_for_each_step(admin_client):
     cluster = finish(DEMOS["rollout"]())
-    steps = Analysis(store.borrow(cluster.pk)[1], Question("outage", nodes=("b-1", "b-2"))).run(Task(("",))).steps
-    write(cluster.pk, lambda state: start_branch(state, steps, "replay"))
+    job = what_if.start_job(cluster, Question("outage", nodes=("b-1", "b-2"), seeds=1))
+    run_waiting_tasks(job.pk)
+    assert admin_client.post(f"/c/{cluster.name}/what-if/{job.pk}/try/").status_code == 302
     announced, line = [], load_line(admin_client, cluster)
     while " data-done" not in line:
         announced.append(read_detail(line, "Next"))

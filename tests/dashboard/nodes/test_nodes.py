@@ -5,14 +5,13 @@ import io
 import random
 import re
 from collections import Counter, defaultdict
+from itertools import islice
 
 import numpy as np
 import pytest
 from django.contrib.auth.models import User
 
-from dashboard.compat.node_map import build_map, present_map
 from dashboard.nodes.presenters.columns import build_fleet
-from dashboard.nodes.presenters.export import select_nodes
 from dashboard.nodes.presenters.groups import Group, group_nodes, sort_nodes
 from dashboard.nodes.presenters.labels import parse_grouping
 from dashboard.nodes.presenters.recent_cycles import NodeResult, RecentCycles
@@ -91,34 +90,16 @@ def test_groups_and_their_sums_are_those_of_a_naive_count(lab, text, labels):
     assert flat == naive(lab, *labels)
 
 
-def test_a_two_level_picture_holds_every_node_once_in_the_order_of_its_groups(lab):
-    with store.reading(lab.pk) as simulation:
-        whole = build_fleet(simulation, lab.pk)
-        drawn = build_map(whole, group_nodes(whole, whole.all, parse_grouping(whole.rows, "zone,pool"), "cpu"), "cpu")
-    assert sorted(drawn["names"]) == sorted(whole.names)
-    counts = [inner["count"] for outer in drawn["blocks"] for inner in outer["blocks"]]
-    assert sum(counts) == len(whole.names) == sum(outer["count"] for outer in drawn["blocks"])
-    rows = {row.name: row for row in Node.objects.filter(cluster=lab)}
-    shares = [round(1000 * rows[name].requested_milli_cpu / rows[name].milli_cpu) for name in drawn["names"]]
-    assert drawn["share"] == shares
-
-
 @pytest.mark.parametrize("labels", [(), ("pool",), (ZONE, "pool"), ("pool", "kubernetes.io/hostname")])
-def test_the_former_map_has_a_tile_for_each_node_in_its_group(lab, labels):
-    with store.reading(lab.pk) as simulation:
-        fleet, _, groups = select_nodes(simulation, lab.pk, {"group": ",".join(labels)}, {})
-        layout = present_map(simulation, fleet, groups, "cpu")["map"]
-    cells = [cell for _, row in layout.zones for cell in row if cell.note]
-    groups = naive(lab, *labels).values()
-    assert {tuple(placed.tile.name for placed in cell.tiles): cell.note.partition(" · ")[2] for cell in cells} == {
-        tuple(names): f"cpu {100 * requested // allocatable}%" for names, requested, allocatable in groups
-    }
-
-
-def test_an_address_of_the_former_map_shows_bars_in_the_same_order(browser, lab):
-    asked = browser.get("/c/lab/nodes/?view=map&shade=memory").context["asked"]
-    assert (asked.view, asked.sort) == ("bars", "memory")
-    assert browser.get("/c/lab/nodes.json?view=map").json() == browser.get("/c/lab/nodes.json?sort=cpu").json()
+def test_the_export_lists_every_node_once_in_the_order_of_its_groups(browser, lab, labels):
+    document = browser.get("/c/lab/nodes.json", {"group": ",".join(labels), "sort": "name"}).json()
+    names = (node["name"] for node in document["nodes"])
+    groups = [group for outer in document["groups"] for group in outer["groups"] or [outer]]
+    found = [(list(islice(names, one["nodes"])), one["requested"]["cpu"], one["allocatable"]["cpu"]) for one in groups]
+    assert sorted(found) == sorted(naive(lab, *labels).values())
+    assert sum(outer["nodes"] for outer in document["groups"]) == len(document["nodes"]) == 40
+    requested = dict(Node.objects.filter(cluster=lab).values_list("name", "requested_milli_cpu"))
+    assert {node["name"]: node["requested"]["cpu"] for node in document["nodes"]} == requested
 
 
 def spot(node):

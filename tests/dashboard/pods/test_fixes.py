@@ -13,6 +13,7 @@ from scheduler.manifests.diff import manifest_diff
 from scheduler.store.cache import LRUCache
 from tests.dashboard.pods.fixing import browser, cluster, patient, tried
 from tests.dashboard.shapes import faults
+from tests.dashboard.what_if.trying import try_pod_fix
 from tests.fixes.storage_cases import CASES as CLAIMS
 from tests.fixes.storage_cases import demanding
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -45,7 +46,7 @@ def test_each_fix_comes_with_its_result_and_the_change(cluster, browser):
         "-        cpu: '4'",
         "+        cpu: '3'",
     ]
-    assert (found["seq"], found["next"], found["can_branch"]) == (cluster.seq, None, True)
+    assert (found["seq"], found["next"]) == (cluster.seq, None)
     with store.reading(cluster.pk) as simulation:
         assert encode_checkpoint(simulation) == before
 
@@ -82,7 +83,7 @@ def test_the_past_is_tried_as_it_was(cluster, browser):
         (["label", "no-affinity"], [a_pod("x")], demanding("batch")),
     ],
 )
-def test_claims_volumes_and_profiles_are_changed_on_a_branch_as_they_were_in_the_trial(kinds, more, configuration):
+def test_claims_volumes_and_profiles_are_changed_by_try_as_they_were_in_the_trial(kinds, more, configuration):
     nodes = [a_node("n1"), a_node("n2")]
     one = a_cluster(nodes=0, pods=0, bound=0, more=[*nodes, *more], configuration=configuration)
     services.execute(one.pk, Schedule())
@@ -90,7 +91,7 @@ def test_claims_volumes_and_profiles_are_changed_on_a_branch_as_they_were_in_the
     with store.reading(one.pk) as simulation:
         helpful = {tried.fix.kind: tried for tried in Search(simulation, "default/x").tried() if tried.result.fits}
     for kind in kinds:
-        branch = services.fix_branch(one.pk, one.seq, "default/x", helpful[kind].fix.id)
+        branch = try_pod_fix(services.cluster_branch(one.pk), "default/x", helpful[kind].fix.id)
         services.execute(branch.pk, Schedule())
         with store.reading(branch.pk) as simulation:
             assert simulation.pods["default/x"].node_name == helpful[kind].result.node

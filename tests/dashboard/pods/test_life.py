@@ -29,7 +29,7 @@ def test_the_tour_names_what_woke_report_and_who_preempted_preview(browser):
     page = browser.get("/c/tour/pods/shop/preview/")
     assert page.status_code == 200
     assert page.context["life"].ending == "`shop/preview` no longer exists: preempted by `shop/payments`."
-    for path in ("preview.json", "never/", "payments/?at=1"):
+    for path in ("preview.csv", "never/", "payments/?at=1"):
         assert browser.get(f"/c/tour/pods/shop/{path}").status_code == 404
     assert browser.get("/c/tour/find.json?q=REVI").json()["pods"] == [{"key": "shop/preview", "note": "deleted"}]
     assert 'href="/c/tour/pods/shop/preview/"' in browser.get("/c/tour/pods/?q=po/prev").text

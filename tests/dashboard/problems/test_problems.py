@@ -11,8 +11,8 @@ from django.template.loader import render_to_string
 from dashboard.common.findings import present_finding
 from scheduler import services, store
 from scheduler.analysis.causes import Link, Remedy, RootCause
-from scheduler.compat.answer_tiles import mark_findings
 from scheduler.diagnosis.findings import Finding, Symptom
+from scheduler.diagnosis.problem_nodes import mark_problem_nodes
 from scheduler.diagnosis.suggestions import merge_remedies
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.sources import Source
@@ -83,10 +83,10 @@ def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     response = browser.get("/c/autoscaled/problems/")
     assert [counter.number for counter in response.context["counters"]] == [0, 3, 4, 2]
     with store.reading(autoscaled.pk) as state:
-        tiles = mark_findings(state, response.context["audit"].findings)
+        nodes = mark_problem_nodes(state, response.context["audit"].findings)
     assert response.text.count('class="wall-note">#') == 4
     badges = {"general-c-06": "1", "batch-a-01": "2", "batch-b-02": "2", "general-b-04": "3"}
-    assert {tile.name: tile.badge for tile in tiles if tile.badge} == {
+    assert {node.name: node.note for node in nodes if node.note} == {
         name: f"#{number}" for name, number in badges.items()
     }
     for counter, numbers in (("nodes", [1, 3]), ("pending", [2, 4]), ("down", [])):

@@ -2,10 +2,11 @@
 
 import numpy as np
 import pytest
-from dashboard.compat.queue_chart import STAYS, Stay, build_queue_timeline, load_stays
 
+from dashboard.pods.presenters.story import load_pod_life
 from dashboard.queue.presenters.chart import COLUMNS, build_queue_chart
 from scheduler import services, store
+from scheduler.analysis.lives.records import PLACE_NAMES
 from scheduler.engine.commands import PopPod
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
@@ -27,13 +28,19 @@ def cluster(db) -> Cluster:
     return cluster
 
 
+def list_places(cluster):
+    """Return the titles in the story of `big`."""
+    return [entry.title for entry in load_pod_life(cluster, "default/big").entries]
+
+
 def test_both_end_as_the_queues_were_at_every_event_whichever_was_asked_for_first(cluster):
     refusals = set(cluster.events.filter(outcome="unschedulable").values_list("seq", flat=True))
     for seq in (*range(1, cluster.seq + 1), *range(cluster.seq, 0, -1)):
         with store.reading(cluster.pk, seq) as simulation:
             held, queued = simulation.queue.counts(), simulation.queued("default/big")
-            if queued:
-                assert load_stays(as_of(cluster, seq), "default/big")[-1].place == queued.place
+        if queued:
+            title = "Attempt" if queued.place == "in_flight" else PLACE_NAMES[queued.place]
+            assert list_places(as_of(cluster, seq))[-1].partition(" ")[0] == title
         held["in_flight"] += seq in refusals  # until the next event says where it goes
         assert compute_queue_counts(cluster.pk, seq).counts[:, -1:].sum(axis=1).tolist() == [
             held[lane] for lane in QUEUES
@@ -49,9 +56,13 @@ def test_a_part_of_the_log_gives_the_counts_of_the_whole_at_every_event(cluster,
 
 @pytest.mark.slow
 def test_what_was_undone_is_no_part_of_a_pods_way(cluster, admin_client):
-    stays = load_stays(cluster, "default/big")
-    assert [one.place for one in stays] == ["active", "in_flight", "unschedulable", "backoff", "active"]
-    assert sum(one.length_us for one in stays) == cluster.now_us - stays[0].at_us
+    assert [(entry.title, entry.duration) for entry in load_pod_life(cluster, "default/big").entries] == [
+        ("ActiveQ", ""),
+        ("Attempt 1", "0.01s"),
+        ("Unschedulable", ""),
+        ("BackoffQ", "1.99s"),
+        ("ActiveQ", ""),
+    ]
     page = admin_client.get("/c/demo/pods/default/big/").content.decode()
     assert page.count("<b>ActiveQ</b>") == 2
     assert "On <code>large" not in page
@@ -74,14 +85,7 @@ def test_a_pod_that_replaces_one_in_flight_has_a_way_of_its_own(cluster):
     services.objects_apply(cluster.pk, [a_pod("big") | {"metadata": {"name": "big", "uid": "another"}}])
     services.cycle_step(cluster.pk)
     cluster.refresh_from_db()
-    assert [one.place for one in load_stays(cluster, "default/big")] == ["active"]
-
-
-def test_stays_that_are_not_drawn_are_counted():
-    chart = build_queue_timeline(
-        [Stay(("active", "in_flight")[seq % 2], seq, seq * 1000, 1000) for seq in range(100)], 0
-    )
-    assert (chart.earlier, chart.rows[0].total, len(chart.rows[0].bars)) == (100 - STAYS, "50ms", STAYS // 2)
+    assert list_places(cluster)[-3:] == ["Attempt 2", "Gone", "ActiveQ"]
 
 
 @pytest.mark.sweep

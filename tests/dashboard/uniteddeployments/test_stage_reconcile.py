@@ -3,18 +3,15 @@
 import re
 
 import pytest
-from dashboard.compat.resting_stage import load_resting_reconcile
 from django.utils.html import strip_tags
 
 from dashboard.board.stage.reconcile import load_step_reconcile
 from scheduler import services
-from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
-from scheduler.services.writing.edit_marks import load_edit_marks
 from scheduler.store.visibility import limit_values
+from tests.dashboard.board.frames.fetching import fetch_late_frame
 from tests.dashboard.uniteddeployments.united_page import made
 from tests.engine.workload_world import a_united_deployment
-from tests.scheduler.builders import a_pod
 from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -36,14 +33,14 @@ def play_edit(cluster, manifest, steps=6):
     return [found for step in taken if (found := load_step_reconcile(cluster, step.end.seq))]
 
 
-def test_only_the_step_that_scales_is_a_reconcile_and_the_edit_rests_on_it_with_the_present_pods():
+def test_only_the_step_that_scales_is_a_reconcile_and_the_edit_rests_on_it_with_the_present_pods(admin_client):
     cluster = made(replicas=2)
     run(cluster.pk, 12)
     (step,) = play_edit(cluster, a_united_deployment(3, ("a", "b")))
     assert step["heading"] == "How ud splits 3 replicas"
     assert "1 → 2 1 ready, 1 to be created" in read_words(step)
     assert step["html"].count('data-state="changed"') == 1
-    resting = load_resting_reconcile(cluster, load_edit_marks(cluster.pk)[-1].first_seq, cluster.seq)
+    resting = fetch_late_frame(admin_client, cluster.name)["reconcile"]
     assert (resting["seq"], resting["about"]) == (step["seq"], step["about"])
     assert "1 → 2 2 ready" in read_words(resting)
 
@@ -73,14 +70,3 @@ def test_masked_values_change_nothing_in_it():
     with limit_values(lambda: False):
         assert read_words(load_step_reconcile(cluster, step["seq"])) == read_words(step)
     assert "hunter2" not in step["html"]
-
-
-def test_a_command_rests_on_the_reconcile_of_a_later_write():
-    cluster = made(replicas=2)
-    run(cluster.pk, 12)
-    first_seq = services.objects_apply(cluster.pk, [a_pod("hook")]).events[0].seq
-    services.take_step(cluster.pk)
-    (step,) = play_edit(cluster, a_united_deployment(3, ("a", "b")))
-    assert load_resting_reconcile(cluster, first_seq, cluster.seq) is None
-    Edit.objects.filter(first_seq__gte=first_seq).update(session="one command")
-    assert load_resting_reconcile(cluster, first_seq, cluster.seq)["seq"] == step["seq"]

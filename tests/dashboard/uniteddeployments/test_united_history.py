@@ -2,7 +2,8 @@
 
 import pytest
 
-from dashboard.compat.timeline_marks import list_marks
+from dashboard.clusters.presenters.recent_actions import list_recent_actions
+from dashboard.clusters.presenters.timeline import DONE
 from scheduler import services
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
@@ -88,27 +89,24 @@ def test_a_split_that_a_timer_will_change_is_not_called_settled(browser, adaptiv
 
 
 @pytest.mark.slow
-def test_the_timeline_has_marks_where_a_subset_becomes_unschedulable_and_where_it_is_back(adaptive):
+def test_the_chart_has_marks_where_a_subset_becomes_unschedulable_and_where_it_is_back(browser, adaptive):
     run(adaptive.pk, 335)
-    adaptive.refresh_from_db()
-    whole = {
-        one["sign"]: one["title"] for one in list_marks(adaptive.pk, adaptive.seq) if one["sign"] in ("held", "back")
-    }
-    assert whole["held"].startswith("UnitedDeployment default/ud: a became unschedulable: timeout pending pods found")
-    assert whole["back"].startswith("UnitedDeployment default/ud: a is tried again: ")
-    held = next(one for one in list_marks(adaptive.pk, adaptive.seq) if one["sign"] == "held")
-    news = list_marks(adaptive.pk, adaptive.seq, after=held["seq"] - 1)
-    assert next(one for one in news if one["seq"] == held["seq"]) == held
+    wide, _ = browser.get(ADDRESS).context["charts"]
+    held, back = (mark for mark in wide["marks"] if mark["sign"] != "controller")
+    assert (held["sign"], back["sign"]) == ("held", "back")
+    assert "a became unschedulable: timeout pending pods found" in held["text"]
+    assert "a is tried again: " in back["text"]
 
 
 @pytest.mark.slow
-def test_statuses_that_controllers_write_are_no_marks_of_their_own(adaptive):
-    run(adaptive.pk, 5)
-    adaptive.refresh_from_db()
-    shown = {one["seq"] for one in list_marks(adaptive.pk, adaptive.seq)}
+def test_statuses_that_controllers_write_are_no_recent_actions(adaptive):
+    for _ in range(5):
+        services.take_step(adaptive.pk, actor="ada")
     written = Event.objects.filter(cluster=adaptive, kind="ObjectPatched").exclude(object_key__startswith="Pod/")
-    assert written.exists()
-    assert shown.isdisjoint(written.values_list("seq", flat=True))
+    assert written.filter(actor="ada").exists()
+    texts = [action.text for action in list_recent_actions(50)]
+    assert texts
+    assert [text for text in texts if text.endswith(DONE["ObjectPatched"]) and "Pod" not in text] == []
 
 
 def pass_at(browser, seq: int) -> dict:

@@ -1,4 +1,4 @@
-"""A result opens without a new cluster, can be rerun with a fix, and is replayed in one branch."""
+"""A result opens without a new cluster, and can be rerun with a fix."""
 
 import html
 import json
@@ -7,7 +7,6 @@ import re
 import pytest
 from django.template.loader import render_to_string
 from django.utils.html import strip_tags
-from scheduler.compat.replays import open_replay
 
 from scheduler import services
 from scheduler.models import Cluster
@@ -80,15 +79,6 @@ def test_a_fix_that_does_not_exist_has_no_result_and_is_not_tried(crowded, opera
     assert Cluster.objects.get().seq == crowded.seq
 
 
-@pytest.mark.database
-def test_overlapping_replays_end_with_one_branch(cluster):
-    def create_late():
-        open_replay(cluster, ("job", 1), lambda: services.cluster_branch(cluster.pk, name="first"))
-        return services.cluster_branch(cluster.pk, name="second")
-
-    assert open_replay(cluster, ("job", 1), create_late).branch.name == cluster.branches.get().name == "first"
-
-
 @pytest.mark.slow
 def test_a_rerun_asks_once_about_the_same_state(cluster, operator):
     job = answer(operator, kind="apply", manifest=json.dumps(deployment("large", 1, cpu="5")), seeds="1")
@@ -140,8 +130,3 @@ def test_the_line_of_a_fix_says_how_far_it_gets(verdict, works, tally, result):
     line = " ".join(strip_tags(page.partition("</summary>")[0]).split())
     assert line.replace("Drawback: ", "") == f"Relax {result}"
     assert ('data-works="yes"' in page) == (verdict == "ok")
-
-
-def test_a_row_keeps_the_segments_of_its_tally():
-    fix = SuggestedFix("Relax", "low", [], [], tally=Tally(1, 3, "nodes drained"))
-    assert FixRow(0, fix).segments == [True, False, False]

@@ -5,7 +5,6 @@ import re
 
 import pytest
 import yaml
-from scheduler.compat.purpose_reports import report_purpose
 
 from scheduler import store
 from scheduler.analysis.workloads import summarize_workloads
@@ -73,7 +72,7 @@ def check_try(client, cluster, url, fields=None):
     played = list(store.events_between(cluster.pk, edit.first_seq - 1, cluster.seq))
     foreseen = [event for event in pair.edited.events if event.seq <= pair.edited.last_seq]
     print(f"\n{cluster.name}: {describe_edit(cluster, edit).title} | {outcome.verdict}: {outcome.heading}")
-    print(f"  {report_purpose(cluster, edit, cluster.seq).text} | {describe_assumptions(edit, outcome.verdict)}")
+    print(f"  {describe_assumptions(edit, outcome.verdict)}")
     assert not outcome.is_cut_short
     assert list_steps(foreseen) == list_steps(played)
     undo_to(cluster.pk, edit.undo_seq, "", cluster.seq)

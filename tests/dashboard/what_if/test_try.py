@@ -6,7 +6,6 @@ import re
 
 import pytest
 from django.contrib.auth.models import Permission
-from scheduler.compat.purpose_reports import report_purpose
 
 from scheduler import services, store
 from scheduler.engine.objects import merge_patch
@@ -17,7 +16,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.selectors.problems import get_audit
 from scheduler.services.analyses import what_if
 from scheduler.services.edits.edit_wording import describe_edit
-from scheduler.services.edits.purposes import describe_assumptions
+from scheduler.services.edits.purposes import describe_assumptions, read_purpose
 from scheduler.services.edits.undo import undo
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.resources.objects import manifest_of
@@ -68,6 +67,14 @@ def try_question(client, **fields):
     return client.post(f"{PAGE}{answer(client, seeds='1', **fields).pk}/try/")
 
 
+def list_targets(cluster):
+    return [target.owner for target in read_purpose(get_last_edit(cluster)).targets]
+
+
+def read_status(client, cluster):
+    return read_sentence(fetch_status(client, cluster.name))
+
+
 def test_a_fix_is_one_edit_that_changes_no_setting_and_names_its_pod(cordoned, operator):
     settings = store.state_at(cordoned.pk).settings
     assert operator.post(find_try_url(operator, cordoned)).url == "/c/shop/"
@@ -75,9 +82,9 @@ def test_a_fix_is_one_edit_that_changes_no_setting_and_names_its_pod(cordoned, o
     assert (Cluster.objects.count(), store.state_at(cordoned.pk).settings) == (1, settings)
     assert describe_edit(cordoned, edit).title == "Uncordon n1"
     assert forecast_last(cordoned).outcome.heading == "`default/report` would go to `n1`."
-    assert report_purpose(cordoned, edit, edit.last_seq).text == "`default/report` is still Pending."
+    assert list_targets(cordoned) == [("Pod", "default", "report")]
     finish_run(cordoned)
-    assert report_purpose(cordoned, edit, cordoned.seq).text == "`default/report` is on a node."
+    assert read_status(operator, cordoned) == "Tried “Uncordon n1”. Since then, default/report went to n1."
     assert describe_assumptions(edit, "fails") == ""
     assert services.cluster_branch(cordoned.pk).edits.get().purpose == edit.purpose
 
@@ -85,7 +92,7 @@ def test_a_fix_is_one_edit_that_changes_no_setting_and_names_its_pod(cordoned, o
 def test_another_edit_has_no_purpose(cordoned):
     services.nodes_cordon(cordoned.pk, ["n1"], cordoned=False)
     edit = Edit.objects.get()
-    assert (report_purpose(cordoned, edit, edit.last_seq).text, describe_assumptions(edit, "ok")) == ("", "")
+    assert (read_purpose(edit).targets, describe_assumptions(edit, "ok")) == ((), "")
 
 
 def test_a_replaced_pod_counts_by_its_workload(operator):
@@ -94,9 +101,8 @@ def test_a_replaced_pod_counts_by_its_workload(operator):
     (waiting,) = store.state_at(cluster.pk).pods.values()
     operator.post(find_pod_fix(operator, cluster, waiting.name, "Reduce"))
     finish_run(cluster)
-    assert (
-        report_purpose(cluster, get_last_edit(cluster), cluster.seq).text == "`default/web` has all its pods on nodes."
-    )
+    assert list_targets(cluster) == [("Deployment", "default", "web")]
+    assert read_status(operator, cluster).endswith("”. 1 pod of default/web went to n1.")
 
 
 def test_a_recreated_pod_that_would_get_a_node_anyway_is_not_said_to_wait(operator):
@@ -223,7 +229,8 @@ def test_a_verdict_that_differs_names_only_the_assumption_that_set_it(operator):
         "The what-if said “ok”; it assumed that a workload may stay degraded within its disruption budget."
     )
     finish_run(cluster)
-    assert report_purpose(cluster, Edit.objects.get(), cluster.seq).text == "`default/web` is short of pods."
+    assert list_targets(cluster) == [("Deployment", "default", "web")]
+    assert read_status(operator, cluster) == "Tried “Lose a1”. default/web has 2 of 3 replicas ready."
 
 
 def test_an_upgrade_stops_at_a_later_drain_that_is_blocked(operator):
@@ -245,7 +252,8 @@ def test_a_case_includes_the_fix_that_it_was_asked_with(operator):
     state = store.state_at(cluster.pk)
     assert [(step.at_us - state.now_us) // 1_000_000 for _, step in state.agenda.steps()] == [300]
     finish_run(cluster)
-    assert report_purpose(cluster, Edit.objects.get(), cluster.seq).text == "`default/db` has all its pods on nodes."
+    assert list_targets(cluster) == [("StatefulSet", "default", "db")]
+    assert read_status(operator, cluster) == "Tried “Lose a1”. 1 pod of default/db moved to b1."
 
 
 def test_a_release_is_applied_at_once_without_its_completed_hook(cluster, operator):
@@ -278,8 +286,8 @@ def test_weights_are_tried_just_before_the_cycle_and_the_same_ones_are_refused(o
 
     assert (try_weight(1).status_code, Edit.objects.exists()) == (409, False)
     assert try_weight(5).json()["address"] == "/c/shop/"
-    edit = Edit.objects.get()
-    assert report_purpose(cluster, edit, edit.end_seq).text == "`default/new` is still Pending."
+    assert list_targets(cluster) == [("Pod", "default", "new")]
+    assert store.state_at(cluster.pk, Edit.objects.get().end_seq).pods["default/new"].node_name == ""
 
 
 @pytest.mark.parametrize(("is_mirror", "name"), [(False, "rollout"), (True, "rollout-try")])
@@ -292,7 +300,8 @@ def test_replicas_are_tried_here_or_in_a_branch_of_a_mirror(operator, is_mirror,
     assert operator.post(f"/c/rollout/{page}", {"try": "1", "replicas": "3"}).url == f"/c/{name}/{page}"
     edit = Edit.objects.get(cluster__name=name)
     finish_run(edit.cluster)
-    assert report_purpose(edit.cluster, edit, edit.cluster.seq).text.endswith("` has all its pods on nodes.")
+    assert list_targets(edit.cluster) == [("UnitedDeployment", web.namespace, web.name)]
+    assert read_status(operator, edit.cluster).endswith("Since then, 3 pods of shop/storefront went to 2 nodes.")
 
 
 @pytest.mark.slow

@@ -6,7 +6,6 @@ import pytest
 from django.utils import timezone
 
 from scheduler import services, store
-from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Refused
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob, WhatIfTask
@@ -17,6 +16,7 @@ from scheduler.services.loading.branch import cluster_branch
 from scheduler.services.tasks import run_what_if_task
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.dashboard.what_if.jobs import DRAIN, RELEASE, build_web, cluster, dump_jobs, finish, mirror, start
+from tests.dashboard.what_if.trying import try_case
 from tests.what_if.manifests import ZONE, running, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
@@ -151,5 +151,5 @@ def test_a_job_of_a_mirrors_branch_drops_its_values_too(mirror):
     services.objects_apply(branch.pk, [build_web(value="canary")])
     job = finish(start(branch, RELEASE))
     assert "canary" not in dump_jobs()
-    with pytest.raises(Refused, match="could play out differently"):
-        open_branch(job)
+    with pytest.raises(Refused, match="has dropped the sensitive values of Deployment default/web"):
+        try_case(job)

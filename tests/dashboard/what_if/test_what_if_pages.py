@@ -6,7 +6,6 @@ from datetime import timedelta
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.utils import timezone
-from scheduler.compat.replays import open_branch
 
 from scheduler import services, store
 from scheduler.engine.errors import Invalid, Refused
@@ -18,6 +17,7 @@ from scheduler.services.analyses import what_if, what_if_tasks
 from scheduler.what_if.analysis import Analysis
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer
+from tests.dashboard.what_if.trying import try_case
 from tests.scheduler.what_if_tasks import run_task, run_waiting_tasks
 from tests.what_if.manifests import ZONE, deployment, zoned_nodes
 
@@ -43,9 +43,12 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     page = operator.get(f"{PAGE}{job.pk}/")
     heatmap = page.context["answer"].panels[0].chart.table
     assert heatmap.rows[0] == ["Pod default/bare", "unaffected 1/1", "down 0/1", "unaffected 1/1"]
-    branch = open_branch(what_if.get_job(cluster, job.pk), "c")
-    assert [node.name for node in store.state_at(branch.pk).objects("Node") if node.taints] == ["c1"]
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
+    operator.post(f"{PAGE}{job.pk}/rerun/", {"domain": "c"})
+    alone = WhatIfJob.objects.latest("pk")
+    run_waiting_tasks(alone.pk)
+    operator.post(f"{PAGE}{alone.pk}/try/")
+    assert [node.name for node in store.state_at(cluster.pk).objects("Node") if node.taints] == ["c1"]
 
 
 def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
@@ -116,7 +119,7 @@ def test_a_cancelled_job_runs_no_further_task(cluster, operator):
     run_task(second)
     assert job.tasks.get(pk=second).attempt == 0
     with pytest.raises(Refused, match="no result"):
-        open_branch(what_if.get_job(cluster, job.pk))
+        try_case(what_if.get_job(cluster, job.pk))
 
 
 @pytest.mark.parametrize(("attempt", "state"), [(1, "done"), (what_if_tasks.MAX_ATTEMPTS, "failed")])
