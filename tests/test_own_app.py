@@ -9,12 +9,12 @@ import pytest
 
 from scheduler.services.writing.projection import PROJECTED
 from scheduler.services.writing.projection.deletions import has_dependents
+from tests.release.recordings import DATA, FORMATS
 from tests.sampling import IS_FULL
 from tests.scheduler.other_process import database_url
 from tests.services import ROOT
 
 PROJECT = ROOT / "tests/own_project"
-RELEASES = sorted(check.parent.name for check in ROOT.glob("tests/release/*/check.py"))
 
 
 def run_in_project(home, *arguments, **variables):
@@ -37,8 +37,8 @@ def test_references_last_and_rollbacks_are_safe_with_djangos_engine(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("release", RELEASES if IS_FULL else ["115d2b1b"])
-def test_an_upgrade_keeps_every_reference(tmp_path, release):
-    packed = ROOT / "tests/release" / release / "podium.sqlite3.gz"
+@pytest.mark.parametrize("folder", FORMATS if IS_FULL else [DATA / "08-115d2b1b"], ids=lambda folder: folder.name)
+def test_an_upgrade_keeps_every_reference(tmp_path, folder):
+    packed = folder / "podium.sqlite3.gz"
     (tmp_path / "podium.sqlite3").write_bytes(gzip.decompress(packed.read_bytes()))
     run_in_project(tmp_path, PROJECT / "upgrade.py", DATABASE_URL="")

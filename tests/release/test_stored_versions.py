@@ -17,7 +17,7 @@ from scheduler.services.resources.profiles import change_version
 from scheduler.services.writing.projection.rebuild import rebuild
 from tests.scheduler.builders import a_cluster
 
-STORED = json.loads(gzip.decompress((Path(__file__).parent / "d33e0473" / "cluster-1.37.json.gz").read_bytes()))
+STORED = json.loads(gzip.decompress((Path(__file__).parent / "cluster-1.37.json.gz").read_bytes()))
 pytestmark = pytest.mark.django_db(transaction=True)
 
 

@@ -30,7 +30,7 @@ from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)
 sqlite_only = pytest.mark.skipif(connection.vendor != "sqlite", reason="PostgreSQL has pg_dump")
-RELEASE = Path(__file__).parents[2] / "release" / "4f9ac6f9" / "podium.sqlite3.gz"
+RELEASE = Path(__file__).parents[2] / "release/data/01-4f9ac6f9/podium.sqlite3.gz"
 
 
 @pytest.fixture

@@ -26,7 +26,7 @@ from scheduler.management.storage_errors import describe_storage_error
 from scheduler.management.workspaces import create_workspace
 from tests.services import ROOT
 
-BACKUP = ROOT / "tests/release/d33e0473/backup.sqlite3.gz"
+BACKUP = ROOT / "tests/release/data/02-d33e0473/backup.sqlite3.gz"
 
 sqlite_only = pytest.mark.skipif(connection.vendor != "sqlite", reason="about SQLite files")
 STOCK_DJANGO = "CREATE TABLE django_migrations (id); CREATE TABLE auth_user (id); INSERT INTO auth_user VALUES (1);"
