@@ -14,11 +14,9 @@ from django.conf import settings
 from django.core.management import CommandError, call_command
 
 from dashboard.cycles.rows.verdicts import summarize_status
-from scheduler.engine import plugins
+from scheduler.engine import framework, plugins
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework import Plugin, check_plugin_class
-from scheduler.engine.framework.fixes import change
-from scheduler.engine.framework.fixes.requests import lowered
 from scheduler.engine.framework.hook_results import CHECKS
 from scheduler.engine.profile import Profiles
 from scheduler.fixes.candidates import candidates
@@ -200,7 +198,7 @@ def test_the_documented_command_prints_the_documented_output(documented, capsys,
 def test_the_documented_fix_is_proposed_where_the_algorithm_alone_refuses(documented):
     quiet, profile = documented
     [hook] = [block for block in list_python_blocks() if block.startswith("    def fixes")]
-    namespace = {**vars(sys.modules["quiet_nodes"]), **vars(change), "lowered": lowered}
+    namespace = {**vars(sys.modules["quiet_nodes"]), **vars(framework)}
     exec(
         compile("from __future__ import annotations\n" + textwrap.dedent(hook), "docs/develop/plugins.md", "exec"),
         namespace,
