@@ -101,7 +101,7 @@ def _present_stay(cluster: Cluster, stretch: Stretch, following: Stretch | None)
         stretch.seq,
         format_clock(stretch.at_us, cluster.start_us),
         _name_place(stretch),
-        stretch.cause or "it was already there",
+        stretch.cause or ("" if stretch.cycle else "it was already there"),
         format_duration(length_us) if length_us >= _LEAST_US else "",
         stretch.cycle,
     )

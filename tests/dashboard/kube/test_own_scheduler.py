@@ -320,7 +320,8 @@ def test_a_rejection_is_told_once_and_not_as_the_end_of_a_lifetime(cluster, kube
     bind(mine, "a", "node-0")
     assert list_steps(cluster, start) == ["`mine` binds `default/a` to `node-0`, whose kubelet rejects it: OutOfcpu."]
     cluster.refresh_from_db()
-    *_, rejected, gone = load_pod_life(cluster, "default/a").entries
+    *earlier, rejected, gone = load_pod_life(cluster, "default/a").entries
+    assert [entry.cause for entry in earlier if entry.title == "Attempt 1"] == [""]
     assert (rejected.title, gone.title, gone.cause) == ("OutOfcpu", "Gone", "it failed")
 
 
