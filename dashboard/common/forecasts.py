@@ -4,7 +4,6 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from scheduler import store
-from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
@@ -27,7 +26,6 @@ class ForecastBar:
     now_us: int
     forecast: Forecast | None  # until it is computed
     failure: str = ""
-    played_steps: int = 0
     is_new: bool = False  # whether this request has asked for the forecast
 
     @property
@@ -61,8 +59,7 @@ class ForecastBar:
     @property
     def heading(self) -> str:
         if self.forecast is None:
-            progress = f" {count(self.played_steps, 'engine step')} simulated." if self.played_steps else ""
-            return self.failure or f"Working out what this edit changes…{progress}"
+            return self.failure or "Working out what this edit changes…"
         outcome = self.forecast.outcome
         return outcome.played_heading if self.has_ended else outcome.heading
 

@@ -37,7 +37,6 @@ class Lane(Struct, omit_defaults=True):
     fold: str = ""
     is_open: bool = False
     is_current: bool = False
-    is_strip: bool = False
     depth: int = 0
     scale: int = 0
     bars: list[Bar] = []

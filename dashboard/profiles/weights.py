@@ -61,7 +61,7 @@ def build_weights_change(cluster_id: int, scheduler_name: str, weights: Mapping[
         configuration = build_weighted_configuration(scheduler_name, weights, latest)
         title = _name_change(latest, scheduler_name, weights)
         found = latest.pod(pod)
-        targets = (Target(find_top_owner(latest, get_key("Pod", found)), pod),) if found else ()
+        targets = (Target(find_top_owner(latest, get_key("Pod", found))),) if found else ()
 
     def change_profiles(state: Simulation, load_facts: LoadFacts) -> list[Event]:
         return [] if configuration == state.configuration else state.handle(ChangeProfile(configuration))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dashboard.clusters.schemas import Mark
+from dashboard.board.schemas import Hello
 from dashboard.cycles.schemas import RejectionSummary
 from dashboard.queue.schemas import Card
 from tests.dashboard.shapes import faults
@@ -35,5 +35,4 @@ def test_not_required_keys_may_be_absent_but_not_of_another_type():
 
 
 def test_literals_hold():
-    mark = {"seq": 1, "at_us": 1, "track": "events", "sign": "odd", "title": ""}
-    assert len(faults(mark, Mark)) == 1
+    assert (faults({"type": "hello", "seq": 1}, Hello), len(faults({"type": "odd", "seq": 1}, Hello))) == ([], 1)

@@ -1,6 +1,5 @@
-"""Counts the steps of a forecast for its bar, and ends it once its edit is no longer the last."""
+"""Ends a forecast once its edit is no longer the last."""
 
-from datetime import datetime
 from time import monotonic
 
 from dashboard.load import GivingWay
@@ -12,31 +11,24 @@ from scheduler.selectors.past import is_past
 from scheduler.services.edits.history import is_in_lineage
 from scheduler.services.edits.latest_change import list_effective_commands
 from scheduler.services.writing.edit_marks import load_edit_marks
-from scheduler.store.cache import LRUCache
 
 _CHECK_SECONDS = 0.25
-played_steps: LRUCache[tuple[int, datetime, int], int] = LRUCache(16)
 
 
 class ForecastProgress:
     """A progress callback. It raises `Refused` after a later edit or an undo, unless `cluster` is of a past event."""
 
     def __init__(self, cluster: Cluster, edit: Edit) -> None:
-        """Begin to count the steps of the forecast of `edit`. Edits after `cluster.seq` supersede it."""
-        self._cluster, self._key = cluster, (cluster.pk, cluster.created, edit.first_seq)
-        self._give_way, self._played, self._checked = GivingWay(), 0, monotonic()
+        """Follow the forecast of `edit`. Edits after `cluster.seq` supersede it."""
+        self._cluster, self._first_seq = cluster, edit.first_seq
+        self._give_way, self._checked = GivingWay(), monotonic()
 
     def __call__(self, stage: str, done: int, total: int) -> None:
-        """Count one engine step, and give way to other requests.
-
-        At intervals, publish the count in `played_steps`, and raise `Refused` if the edit has been superseded.
-        """
+        """Give way to other requests. At intervals, raise `Refused` if the edit has been superseded."""
         self._give_way(stage, done, total)
-        self._played += 1
         if monotonic() - self._checked < _CHECK_SECONDS:
             return
         self._checked = monotonic()
-        played_steps.put(self._key, self._played)
         if not is_past(self._cluster) and self._is_superseded():
             raise Refused("the cluster was edited again.")
 
@@ -45,4 +37,4 @@ class ForecastProgress:
         cluster = self._cluster
         if list_effective_commands([mark for mark in load_edit_marks(cluster.pk) if mark.first_seq > cluster.seq]):
             return True
-        return not is_in_lineage(store.lineage(cluster.pk, store.identity_of(cluster.pk)[1]), self._key[2])
+        return not is_in_lineage(store.lineage(cluster.pk, store.identity_of(cluster.pk)[1]), self._first_seq)

@@ -6,7 +6,13 @@ from dataclasses import dataclass
 from heapq import merge
 from itertools import chain, groupby, islice
 
-from dashboard.clusters.presenters.timeline import DONE, OBJECT_KINDS, SCENARIO_KINDS, build_mark, build_status_filter
+from dashboard.clusters.presenters.timeline import (
+    DONE,
+    OBJECT_KINDS,
+    SCENARIO_KINDS,
+    build_status_filter,
+    describe_action,
+)
 from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
@@ -67,7 +73,7 @@ def _summarize_run(cluster: Cluster, run: Iterator[Event], actors: ActorFinder) 
 def _describe_event(row: Event, actors: ActorFinder) -> str:
     """Return "" for a setting that nobody asked for, as when a step or a scale starts the controllers."""
     if row.kind != "ProfileChanged":
-        return build_mark(row, {} if row.kind in DONE else row.payload)["title"]
+        return describe_action(row)
     action = describe_configuration_change(row).action
     if action == CHANGE_PROFILES:
         return "Profiles changed"

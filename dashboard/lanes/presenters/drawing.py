@@ -95,13 +95,6 @@ class Painter:
                 counts[place] -= numbers
         return _draw_stack(name, counts, self._describe_absence(counts))
 
-    def draw_strip(self, census: Census) -> Lane:
-        """Draw the pods of a run that are not simply on a node, which would dwarf them."""
-        counts = {place: numbers for (place, _), numbers in census.sample(self._seqs).items() if place != BOUND}
-        lane = _draw_stack("", counts, "no pod in a queue")
-        lane.is_strip = True
-        return lane
-
     def _describe_absence(self, counts: _Counts) -> str:
         had_pods = any(numbers[self._seqs <= self._seq].any() for numbers in counts.values())
         return "none left" if had_pods else "no pods"

@@ -34,7 +34,7 @@ _KINDS = ("edit", "scenario", "gap", "deadline", "node")  # by which a moment is
 def load_timeline(
     cluster: Cluster,
     seq: int,
-    opened: Container[str] | None,
+    opened: Container[str],
     *,
     hides_later: bool,
     is_plain: bool,
@@ -43,7 +43,7 @@ def load_timeline(
 ) -> dict[str, Any]:
     """Return `present_lanes` of the run that has event `seq`. If it `is_plain`, no forecast chooses the lanes."""
     run = find_run(cluster, seq)
-    effects = NO_EFFECTS if opened is None or hides_later or is_plain else load_effects(cluster, run)
+    effects = NO_EFFECTS if hides_later or is_plain else load_effects(cluster, run)
     with reading_lives(cluster, run.seq, run, hides_later=hides_later) as lives:
         return present_lanes(cluster, run, lives, opened, effects=effects, loaded=loaded, change=change)
 
@@ -52,7 +52,7 @@ def present_lanes(
     cluster: Cluster,
     run: RecordedRun,
     lives: Lives,
-    opened: Container[str] | None,
+    opened: Container[str],
     *,
     effects: EditEffects = NO_EFFECTS,
     loaded: Sequence[Edit] = (),
@@ -68,7 +68,7 @@ def present_lanes(
     edits = _list_edits(cluster, run, lives, marks, loaded)
     picture = present_run(cluster, run, lives, opened, effects=effects, edits=edits)
     summary = _summarize_run(cluster, run, lives, change or find_latest_change(cluster, run.seq, marks))
-    return {**summary, "picture": picture, "is_strip": opened is None}
+    return {**summary, "picture": picture}
 
 
 def load_closed_timeline(cluster: Cluster, seq: int, change: LatestChange, *, hides_later: bool) -> dict[str, Any]:
@@ -101,21 +101,18 @@ def present_run(
     cluster: Cluster,
     run: RecordedRun,
     lives: Lives,
-    opened: Container[str] | None,
+    opened: Container[str],
     *,
     effects: EditEffects = NO_EFFECTS,
     edits: Sequence[Edit] | None = None,
 ) -> Picture:
-    """Draw a stored run, preferring what its last edit affects. If `opened` is None, all its pods share one strip."""
+    """Draw a stored run, preferring what its last edit affects."""
     if edits is None:
         edits = _list_edits(cluster, run, lives, load_edit_marks(cluster.pk))
     marks = _mark_edits(cluster, edits, lives)
     axis = Axis.span_runs(lives, edits=marks)
     painter = Painter(lives, axis, run.seq, load_node_names(cluster.pk, lives.seq))
-    if opened is None:
-        lanes = [painter.draw_strip(lives.census)]
-    else:
-        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(effects))
+    lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(effects))
     return frame_lanes(lanes, lives, axis, run.seq, marks)
 
 

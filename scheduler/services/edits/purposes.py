@@ -60,10 +60,9 @@ _DECISIVE = {Assumed.WITHIN_BUDGET, Assumed.KUBECTL_REFUSES, Assumed.HOOK_STOPS,
 
 
 class Target(msgspec.Struct, frozen=True, array_like=True):
-    """A top-level workload or a bare pod. `pod` is the Pending pod, as `namespace/name`, if the edit was for one."""
+    """A top-level workload or a bare pod. A stored one may have a second element, which is ignored."""
 
     owner: ObjectKey
-    pod: str = ""
 
 
 class Purpose(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -54,7 +54,8 @@ def build_fix_change(cluster: Cluster, seq: int, remedy: Remedy, others: Iterabl
     """
     with reveal_values(), store.reading(cluster.pk, seq) as state:
         keys = list(list_edited_keys(_plan_remedy(state, remedy).steps))
-        targets = tuple(_list_targets(state, dict.fromkeys([remedy.workload, *others])))
+        workloads = summarize_workloads(state)
+    targets = tuple(Target(owner) for owner in dict.fromkeys([remedy.workload, *others]) if owner in workloads)
     keys += [get_pod_key(remedy.pod)] if remedy.pod else []
     purpose = Purpose(_name_edit(remedy), targets, fixed=remedy.workload if remedy.is_playable else None)
     return TriedChange(partial(_make_remedy, remedy), purpose, keys, seq)
@@ -82,14 +83,6 @@ def _plan_remedy(state: Simulation, remedy: Remedy) -> Plan:
     if remedy.pod not in restore_withdrawn_pod(state, remedy.pod).pods:
         raise Outdated(f"`{remedy.pod}` does not exist, so its fix was not tried.")
     return plan_fix(state, remedy.pod, remedy.fix.edits, state)
-
-
-def _list_targets(state: Simulation, owners: Iterable[ObjectKey]) -> Iterator[Target]:
-    """A workload with one Pending pod is known by that pod."""
-    workloads = summarize_workloads(state)
-    for owner in filter(workloads.__contains__, owners):
-        pending = workloads[owner].pending
-        yield Target(owner, pending[0].key if len(pending) == 1 else "")
 
 
 def _make_remedy(remedy: Remedy, state: Simulation, load_facts: LoadFacts) -> list[Happened]:

@@ -405,7 +405,6 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
         "Attempt 1 failed."
     )
     assert told.messages["1.37"].endswith("potential placement for pod on node a, preempting 2 victims")
-    assert told.found.preemption["nominated"] == "a"
     services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 60 * SECOND_US)
     services.cycle_step(cluster.pk)
     assert read_page(browser, pod="high").sentence.startswith("`default/high` was scheduled to `a`")

@@ -135,7 +135,6 @@ def test_the_decisive_plugin_is_named_first_with_its_reason(browser):
     for cards in (browser.get("/c/mixed/lanes/unschedulable.json").json()["cards"], in_frame):
         assert cards[0]["plugins"] == ["NodeResourcesFit", "NodeUnschedulable"]
         assert cards[0]["reason"] == "Insufficient cpu (no node is large enough)"
-        assert cards[0]["wakes"] == "Pod/Delete and 5 more"
     ended = Event.objects.get(cluster=made, kind="CycleFinished")
     refused = get_last_rejections(made.pk, ["default/big"], ended.seq)["default/big"]
     assert [(one.plugin, one.count) for one in refused.refusals] == [("NodeResourcesFit", 4), ("NodeUnschedulable", 1)]

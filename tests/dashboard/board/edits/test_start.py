@@ -240,7 +240,7 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
 @pytest.mark.slow
 def test_the_menu_withholds_a_forecast_that_may_depend_on_masked_values(cluster, browser, monkeypatch):
     save_forecast(cluster)
-    monkeypatch.setattr(withholding, "outcome_reads_values", lambda state, outcome: True)
+    monkeypatch.setattr(withholding, "outcome_reads_values", lambda state: True)
     assert "default/two would go to" in read_menu(browser)
     browser.force_login(User.objects.create_user("viewer"))
     assert re.search(r"Add default/two 0s This result is withheld[^.]*\. Compare", read_menu(browser))

@@ -220,7 +220,7 @@ def test_a_filters_rule_is_on_the_card_and_its_reason_on_the_node(admin_client, 
     assert (verdict["filter"], verdict["text"]) == (plugin, reason)
     assert verdict["message"].startswith(("node", "Insufficient", "cannot"))
     needs = [f"{need['label']} {need['text']}" for need in frame["cycle"]["needs"]]
-    assert needs[-1] == {"": "requests 500m cpu, 256Mi memory", "claim data": "volume data"}.get(rule, rule)
+    assert needs[-1] == {"": "requests 500m cpu, 256Mi memory"}.get(rule, rule)
     rules = [one for one in index_lines(frame)["web-0"]["rules"] if one != "is labelled app=web"]
     assert rules[-1].startswith(rule) if needs[1:] else not rules
 

@@ -278,7 +278,7 @@ def test_the_good_news_of_a_try_never_pushes_a_problem_out_of_the_line(cluster, 
     add_huge_pod(cluster)
     begin_change(cluster)
     edit = services.objects_apply(cluster.pk, [a_pod("late")])
-    purpose = Purpose(targets=(Target(("Pod", "default", "late"), "default/late"),))
+    purpose = Purpose(targets=(Target(("Pod", "default", "late")),))
     cluster.edits.filter(first_seq=edit.first_seq).update(purpose=msgspec.to_builtins(purpose))
     finish_run(cluster)
     line = load_line(admin_client)
