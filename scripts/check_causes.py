@@ -14,7 +14,7 @@ import django
 
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.together import CONFLICT
-from tests.engine.oracle.cause_check import check_cause
+from tests.engine.oracle.cause_check import check_cause, list_blamed_pods
 
 
 def _check_cause(seed: int, *, shows_all: bool) -> Counter[str]:
@@ -23,7 +23,7 @@ def _check_cause(seed: int, *, shows_all: bool) -> Counter[str]:
         print(seed, conflict and conflict.text, *faults, sep=" | ")
     totals = Counter(clusters=1, wrong=int(bool(faults)))
     if conflict:
-        totals.update(causes=1, figures=len(conflict.figures), blames=int(bool(conflict.blamed)))
+        totals.update(causes=1, figures=len(conflict.figures), blames=int(bool(list_blamed_pods(conflict))))
         totals.update(fields=int(bool(conflict.setting)), long=int(len(conflict.text.split()) > 30))
     return totals
 

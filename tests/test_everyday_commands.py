@@ -142,11 +142,3 @@ def test_the_examples_hide_no_package(shell):
     shell["cwd"], shell["env"]["PYTHONPATH"] = ROOT / "docs/examples", str(ROOT)
     code = "import scheduler.engine; print(scheduler.__file__)"
     assert subprocess.check_output([sys.executable, "-B", "-c", code], **shell) == f"{ROOT}/scheduler/__init__.py\n"
-
-
-@pytest.mark.slow
-def test_the_old_path_runs_the_example_scheduler(shell, tmp_path):
-    command = [sys.executable, "docs/examples/scheduler.py", tmp_path / "absent.json"]
-    error = subprocess.run(command, capture_output=True, **shell).stderr
-    assert "most_free_cpu.py" in error
-    assert "Invalid kube-config file" in error

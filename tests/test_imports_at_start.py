@@ -1,7 +1,5 @@
 """What a command imports before it answers."""
 
-import builtins
-import re
 import subprocess
 import sys
 from pathlib import Path
@@ -15,19 +13,6 @@ from config.cli import run_command
 atexit.register(lambda: print(*sys.modules, sep="\\n"))
 run_command(["podium", *sys.argv[1:]])
 """
-
-
-def test_the_released_functions_that_postponed_imports_do_nothing():
-    from scheduler.engine.deferred import defer_imports, defer_pattern, start_deferring
-
-    original = builtins.__import__
-    start_deferring()
-    with defer_imports(globals()):
-        from math import pi
-
-        assert builtins.__import__ is original
-    assert round(pi) == 3
-    assert defer_pattern("a+", re.IGNORECASE) == re.compile("a+", re.IGNORECASE)
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ from scheduler.engine.clock import parse_time
 from scheduler.engine.objects import decode, key_of
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.live.lists import list_resources
-from scheduler.mirror.objects import REPEAT_US, EventIndex, clean_manifest, get_kind
+from scheduler.mirror.objects import REPEAT_US, EventIndex, clean_manifest
 from scheduler.models import Cluster, Event, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import get_agreement, list_bindings
@@ -265,7 +265,7 @@ def compare_with_list(plane, cluster):
                 if resource.plural == "events":
                     events.update(item)
                 else:
-                    listed[key_of(get_kind(resource), item)] = clean_manifest(resource, path, item)
+                    listed[key_of(resource.kind.name, item)] = clean_manifest(resource, path, item)
     listed |= {key_of("Event", one): one for one in events.list_newest()}
     stored = {key_of(one["kind"], one): one for one in cluster_objects(cluster)}
     yield from (f"{key} is {'missing' if key in listed else 'extra'}" for key in listed.keys() ^ stored.keys())

@@ -276,11 +276,6 @@ def test_cluster_produces_its_code(capsys, tmp_path, code):
         assert not re.search(rf"^ +{re.escape(finding['title'])}([.:]|, so)", brief, re.MULTILINE)
 
 
-def test_a_reworded_finding_keeps_its_released_id(capsys, tmp_path):
-    ran = run(capsys, "diagnose", *written(tmp_path, CLUSTERS["node-overcommitted"]), "-o", "json")
-    assert [finding["id"] for finding in json.loads(ran.out)["findings"]] == ["fb135dc8e68c"]
-
-
 def test_a_cause_keeps_its_predicate_and_detail_only_while_they_match_its_title_and_text():
     cause = RootCause("", subject=("Node", "", "n1"), predicate="is cordoned", path=(Link("It waits."),))
     assert (cause.title, cause.expand_title().detail) == ("Node `n1` is cordoned", "It waits.")

@@ -7,7 +7,7 @@ import pytest
 
 from scheduler.diagnosis.audit import audit_cluster
 from scheduler.diagnosis.problems import ProblemFinder
-from scheduler.diagnosis.suggestions import find_main_fixes, suggest_remedies
+from scheduler.diagnosis.suggestions import advise_on, find_main_fixes
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.ranking import Tier, get_tier
 from scheduler.fixes.risk_levels import deletes_data
@@ -49,7 +49,7 @@ def check_fixes(finder, finding):
     if not any(deletes_data(tried.risks) for tried in shown):
         kinds = {search.changes_workload(tried.fix) for tried in shown}
         assert kinds >= {search.changes_workload(tried.fix) for tried in sound}
-    advice = list_advice(finding, suggest_remedies(finder, finding), is_searched=True)
+    advice = list_advice(finding, advise_on(finder, finding)[0], is_searched=True)
     assert [line.remedy.fix for line in advice if line.remedy] == [tried.fix for tried in shown]
     if finding.searchable.workload[0] != "Deployment":
         assert "pod-template-hash" not in str([tried.fix for tried in working])

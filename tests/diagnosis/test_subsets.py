@@ -6,8 +6,9 @@ from copy import deepcopy
 
 import pytest
 
-from dashboard.workloads.presenters.replicas import build_bar, is_healthy
+from dashboard.workloads.presenters.replicas import build_bar
 from scheduler.analysis.dry_run import SettlingRun
+from scheduler.analysis.health import Health
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.subsets import find_composite
@@ -175,7 +176,7 @@ def test_reserved_pods_without_substitutes_are_a_problem_and_their_run_ends():
 
 def test_the_list_of_workloads_counts_reserved_pods_apart():
     summary = find_composite(settle(RESERVED), KEY).summary
-    assert is_healthy(summary)
+    assert summary.health is Health.WHOLE
     assert [(number, words) for _, number, words in build_bar(summary).counts] == [(6, "ready"), (2, "reserved")]
 
 

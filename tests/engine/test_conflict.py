@@ -6,11 +6,11 @@ from itertools import combinations
 import numpy as np
 import pytest
 
-from scheduler.compat.pending import diagnose_pending
 from scheduler.engine.errors import PluginError
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.constraints import list_constraints
 from scheduler.engine.explain.pending.cover import find_smallest_cover
+from scheduler.engine.explain.pending.narrowing import narrow_nodes
 from scheduler.engine.framework import IN_TREE, Party, Plugin, ReasonCode, Verdict
 from scheduler.engine.framework.parties import find_similar
 from scheduler.engine.plugins import registry
@@ -28,6 +28,7 @@ from tests.engine.constraint_builders import (
     spread,
     zone,
 )
+from tests.engine.oracle.cause_check import list_blamed_pods
 from tests.engine.scenario import with_metadata
 from tests.engine.storage_builders import a_claim, a_class, a_csi_node, a_volume, using, zone_term
 
@@ -208,8 +209,8 @@ def test_the_blocker_the_nearest_nodes_and_the_parties(name):
     conflict = conflict_of(*objects)
     assert (conflict.blocker.reason.code, [node.name for node in conflict.nearest]) == (code, nearest)
     assert [(party.role, party.key[0], party.key[2]) for party in conflict.parties][: len(parties)] == parties
-    if diagnosis := diagnose_pending(a_cycle(*objects).run_filters()):
-        assert diagnosis.deciding[0].reason.code is code
+    if narrowed := narrow_nodes(a_cycle(*objects).run_filters()):
+        assert narrowed.deciding[0].constraint.reason.code is code
 
 
 def test_a_pod_that_fits_has_no_conflict():
@@ -314,26 +315,29 @@ def test_figures_are_about_the_selected_nodes_only():
     nodes = a_node("a", cpu="16", labels={"pool": "batch"}), a_node("g", cpu="16", taints=TAINT)
     holders = a_pod("holder", node="a", cpu="14"), a_pod("other", node="g", cpu="7500m")
     conflict = conflict_of(a_pod(cpu="11", nodeSelector={"pool": "batch"}), *nodes, *holders)
-    assert (conflict.nodes, conflict.blamed) == (("a",), ("default/holder",))
+    assert (conflict.nodes, list_blamed_pods(conflict)) == (("a",), ("default/holder",))
     assert [(figure.kind, figure.value) for figure in conflict.figures] == [("request", 11_000), ("free", 2_000)]
 
 
 def test_a_lasting_blocker_comes_first_and_nobody_is_blamed():
     storage = a_csi_node(**{"disk.test": 1}), a_class(), *(a_claim(name, storageClassName="late") for name in "xy")
     conflict = conflict_of(a_pod(volumes=using("x", "y")), a_node("n1", pods="1"), *storage, a_pod("old", node="n1"))
-    assert (conflict.text, conflict.blamed) == ("It needs 2 volumes of `disk.test`. The only node (`n1`) allows 1.", ())
+    assert (conflict.text, list_blamed_pods(conflict)) == (
+        "It needs 2 volumes of `disk.test`. The only node (`n1`) allows 1.",
+        (),
+    )
 
 
 def test_holders_are_counted_on_every_node_that_the_cause_counts():
     proxies = [owned(a_pod(f"proxy-{name}", node=name, ports=PORT), "StatefulSet", "proxy") for name in "abc"]
     conflict = conflict_of(a_pod(cpu="1", ports=PORT), *map(a_node, "abc"), *proxies, a_pod("big", node="a", cpu="4"))
-    assert (len(conflict.nodes), len(conflict.blamed)) == (3, 3)
+    assert (len(conflict.nodes), len(list_blamed_pods(conflict))) == (3, 3)
 
 
 def test_a_repelled_label_is_the_deciding_field():
     panel = a_pod("panel", node="a", **affinity("podAntiAffinity", app="web"))
     conflict = conflict_of(a_pod(labels=WEB), zone("a", "x"), panel)
-    assert (conflict.setting, conflict.blamed) == ("labels", ("default/panel",))
+    assert (conflict.setting, list_blamed_pods(conflict)) == ("labels", ("default/panel",))
     assert conflict.text.startswith("It has the label `app=web`, which the anti-affinity of Pod `default/panel` keeps")
 
 

@@ -6,7 +6,13 @@ from fractions import Fraction
 import pytest
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import format_compared, format_cpu, format_free, format_free_in_column, format_together
+from scheduler.engine.formatting import (
+    format_amount,
+    format_compared,
+    format_free,
+    format_free_in_column,
+    format_together,
+)
 from scheduler.engine.values import quantity
 from tests.engine.vectors import ROOT, rows
 
@@ -135,7 +141,7 @@ def test_an_integer_and_its_float_are_distinct_spellings():
 
 @pytest.mark.parametrize(("milli", "text"), [(0, "0"), (1, "1m"), (1500, "1500m"), (2000, "2"), (-500, "-500m")])
 def test_formats_cpu(milli, text):
-    assert format_cpu(milli) == text
+    assert format_amount("cpu", milli) == text
 
 
 @pytest.mark.parametrize(

@@ -1,10 +1,9 @@
-"""Choosing among ties, three ways."""
+"""Choosing among ties."""
 
 from collections import Counter
 
 import pytest
 
-from scheduler.compat.selection import heap_walk
 from scheduler.conformance.select_host import heap_pop_order
 from scheduler.engine.cycle.scores import sample_reservoir
 from scheduler.engine.settings import CLASSIC, Settings
@@ -21,10 +20,9 @@ def test_the_heap_gives_out_nodes_as_go_s_does(case):
     assert heap_pop_order(case["scores"]) == case["pop_order"]
 
 
-@pytest.mark.parametrize("choose", [heap_walk, sample_reservoir])
-def test_every_tie_wins_equally_often(choose):
+def test_every_tie_wins_equally_often():
     scores = [7, 9, 9, 3, 9, 9, 1]
-    wins = Counter(choose(scores, build_intn(seed, 1)) for seed in range(4000))
+    wins = Counter(sample_reservoir(scores, build_intn(seed, 1)) for seed in range(4000))
     assert set(wins) == {1, 2, 4, 5}
     assert all(abs(count - 1000) < 150 for count in wins.values())
 
@@ -35,21 +33,13 @@ def test_reservoir_forgets_ties_of_a_lower_score():
     assert asked == [2, 2]
 
 
-@pytest.mark.parametrize("choose", [heap_walk, sample_reservoir])
-def test_a_single_best_is_chosen_without_a_draw(choose):
-    assert choose([4, 9, 5, 1], lambda n: pytest.fail("nothing to draw")) == 1
+def test_a_single_best_is_chosen_without_a_draw():
+    assert sample_reservoir([4, 9, 5, 1], lambda n: pytest.fail("nothing to draw")) == 1
 
 
-def test_the_heap_walk_draws_once_a_further_tie():
-    asked = []
-    assert heap_walk([9, 9, 3, 9], lambda n: asked.append(n) or 1) == heap_pop_order([9, 9, 3, 9])[0]
-    assert asked == [2, 3]
-
-
-@pytest.mark.parametrize("choose", [heap_walk, sample_reservoir])
-def test_nothing_to_choose_from_is_an_error(choose):
+def test_nothing_to_choose_from_is_an_error():
     with pytest.raises(ValueError, match="empty priority list"):
-        choose([], lambda n: 0)
+        sample_reservoir([], lambda n: 0)
 
 
 def test_a_draw_depends_on_every_part_of_its_place():

@@ -5,7 +5,6 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from scheduler.compat.placement import describe_deciding_plugins, describe_runner_up
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.diagnosis import list_capacities
@@ -13,8 +12,9 @@ from scheduler.engine.explain.pending.text import count_reasons
 from scheduler.engine.explain.placement import (
     describe_lead,
     describe_outcome,
+    find_deciding_plugins,
     find_rival,
-    list_gains,
+    find_runners_up,
     rank_nodes,
 )
 from tests.engine.builders import a_cycle, a_node, a_pod
@@ -30,21 +30,28 @@ def scored(weights, **rows) -> Scores:
     return Scores(normalized, normalized, {name: weights.get(name, 1) for name in rows}, totals, tied, 0, int(tied[0]))
 
 
+def find_deciding(scores):
+    """Return how far the winner trails without each plugin that decides, or 0 for a tie."""
+    return find_deciding_plugins(
+        scores.totals, scores.winner, {name: scores.weighted(name) for name in scores.normalized}
+    )
+
+
 @pytest.mark.parametrize(
     ("rows", "expected"),
     [
-        ({"A": [9, 1], "B": [0, 5]}, "Deciding plugin: A"),
-        ({"A": [9, 5], "B": [9, 5]}, "No single plugin decides"),
-        ({"A": [96, 93, 93], "B": [50, 50, 50]}, "Without A, it would be a tie"),
-        ({"A": [6, 6, 4], "B": [6, 4, 6]}, "Without A or B, it would be a tie"),
-        ({"A": [6, 7, 1], "B": [6, 4, 9]}, "Deciding plugins: A and B"),
+        ({"A": [9, 1], "B": [0, 5]}, {"A": 5}),
+        ({"A": [9, 5], "B": [9, 5]}, {}),
+        ({"A": [96, 93, 93], "B": [50, 50, 50]}, {"A": 0}),
+        ({"A": [6, 6, 4], "B": [6, 4, 6]}, {"A": 0, "B": 0}),
+        ({"A": [6, 7, 1], "B": [6, 4, 9]}, {"A": 3, "B": 1}),
         # A has the larger share of the lead over the first runner-up, but only B keeps the other one behind.
-        ({"A": [50, 44, 52], "B": [50, 48, 40]}, "Deciding plugin: B"),
-        ({"A": [100, 100, 0], "B": [70, 68, 90], "C": [90, 84, 90]}, "Deciding plugin: A"),
+        ({"A": [50, 44, 52], "B": [50, 48, 40]}, {"B": 2}),
+        ({"A": [100, 100, 0], "B": [70, 68, 90], "C": [90, 84, 90]}, {"A": 20}),
     ],
 )
 def test_a_plugin_decides_only_if_another_node_wins_without_it(rows, expected):
-    assert describe_deciding_plugins(scored({}, **rows)) == expected
+    assert find_deciding(scored({}, **rows)) == expected
 
 
 def test_the_deciding_plugins_are_those_whose_removal_changes_the_winner():
@@ -53,11 +60,11 @@ def test_the_deciding_plugins_are_those_whose_removal_changes_the_winner():
         rows = dict(zip("ABCD", random.integers(0, 12, (4, 5)).tolist(), strict=True))
         if len((scores := scored({"A": 3}, **rows)).tied) > 1:
             continue
-        sentence = describe_deciding_plugins(scores).partition(": ")[2]
+        deciding = [name for name, points in find_deciding(scores).items() if points]
         for name in rows:
             rest = scored({"A": 3}, **{other: row for other, row in rows.items() if other != name})
-            assert (name in sentence) == (scores.winner not in rest.tied)
-            named += name in sentence
+            assert (name in deciding) == (scores.winner not in rest.tied)
+            named += name in deciding
     assert named > 50
 
 
@@ -70,8 +77,8 @@ def test_the_lead_is_in_weighted_points_and_omits_equal_plugins():
 def test_of_tied_runners_up_the_first_is_the_rival_whatever_the_others_have(third):
     scores = scored({}, A=[9, 5, third], B=[9, 5, 10 - third])
     assert (find_rival(scores), rank_nodes(scores).tolist()) == (1, [0, 1, 2])
-    assert list_gains(scores) == [("A", 4), ("B", 4)]
-    assert describe_runner_up(["won", "next", "last"], scores) == " (next best 10 on 2 nodes)"
+    assert find_runners_up(scores).tolist() == [1, 2]
+    assert describe_lead(["won", "next", "last"], scores) == "Beat `next` by 8: A +4, B +4"
 
 
 def test_who_is_tied_with_the_winner_is_its_rival_before_any_runner_up():
@@ -82,8 +89,8 @@ def test_who_is_tied_with_the_winner_is_its_rival_before_any_runner_up():
 
 
 def test_without_a_runner_up_nobody_is_ahead():
-    assert list_gains(scored({}, A=[5, 5])) == []
-    assert (find_rival(scored({}, A=[5])), list_gains(scored({}, A=[5]))) == (None, [])
+    assert find_runners_up(scored({}, A=[5, 5])).tolist() == []
+    assert find_rival(scored({}, A=[5])) is None
 
 
 # --- a pod that fits nowhere ------------------------------------------------------------------------------------------

@@ -1,70 +1,12 @@
-"""A pod's story: what happened to it, in words, from the log alone."""
+"""Why a pod was, or was not, retried, from the log alone."""
 
 import pytest
 
-from scheduler.compat.pod_history import build_pod_history
-from scheduler.engine.explain.requeue import HintAnswer, list_hint_answers
+from scheduler.engine.explain.requeue import HintAnswer, explain_hint_answers
 from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
-
-
-def sentences(scenario: Scenario, pod: str) -> list[str]:
-    return [chapter.sentence for chapter in build_pod_history(scenario.log, f"default/{pod}")]
-
-
-def test_from_its_creation_to_its_node():
-    scenario = Scenario()
-    scenario.add(a_node("n1", cpu="1"), a_pod("web", cpu="2"))
-    scenario.schedule()
-    scenario.add(a_node("n2", cpu="4"))
-    scenario.to(2)
-    scenario.schedule()
-    scenario.delete("Pod", "web")
-    assert sentences(scenario, "web") == [
-        "Created.",
-        "Moved to activeQ (UnschedulablePodAdd).",
-        "Popped from activeQ for attempt 1.",
-        "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: "
-        "0/1 nodes are available: 1 Preemption is not helpful for scheduling.",
-        "Moved to unschedulablePods (ScheduleAttemptFailure).",
-        "Moved to backoffQ (NodeAdd, queueing hint from NodeResourcesFit).",
-        "Moved to activeQ (BackoffComplete).",
-        "Popped from activeQ for attempt 2.",
-        "Scheduled to n2.",
-        "Deleted.",
-    ]
-
-
-def test_gates_preemption_and_other_ends():
-    scenario = Scenario(Settings(cycle_us=0))
-    scenario.add(a_node("n1"), a_pod("small", nodeName="n1"), a_pod("vip", schedulingGates=[{"name": "g"}]))
-    scenario.update(a_pod("vip", priority=9))
-    scenario.pop()
-    scenario.finish(unschedulable_plugins=("Fit",), message="no", nominated_node="n1", victims=("default/small",))
-    assert sentences(scenario, "small")[-1] == "Preempted by default/vip."
-    told = sentences(scenario, "vip")
-    assert told[1] == "Moved to unschedulablePods, gated by SchedulingGates (UnschedulablePodAdd)."
-    assert "Updated." in told
-    assert "Nominated to node n1." in told
-
-
-def test_each_chapter_names_its_event_and_cycle():
-    scenario = Scenario()
-    scenario.add(a_node("n1"), a_pod("web"))
-    scenario.schedule()
-    last = build_pod_history(scenario.log, "default/web")[-1]
-    assert (last.kind, last.seq, last.cycle) == ("CycleFinished", scenario.simulation.seq, 1)
-
-
-def test_of_other_pods_it_says_nothing():
-    scenario = Scenario()
-    scenario.add(a_pod("web"))
-    assert sentences(scenario, "other") == []
-
-
-# --- why it was, or was not, retried ----------------------------------------------------------------------------------
 
 
 def answers_to_last(scenario: Scenario, kind: str, pod: str) -> list[HintAnswer]:
@@ -74,9 +16,9 @@ def answers_to_last(scenario: Scenario, kind: str, pod: str) -> list[HintAnswer]
     for event in scenario.log[:last]:
         before.apply(event)
     unchanged = codec.encode_checkpoint(before)
-    found = list_hint_answers(before, scenario.log[last].happening, f"default/{pod}")
+    found = explain_hint_answers(before, scenario.log[last].happening, f"default/{pod}")
     assert codec.encode_checkpoint(before) == unchanged
-    return found
+    return [one.answer for one in found]
 
 
 @pytest.fixture

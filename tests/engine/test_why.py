@@ -6,8 +6,9 @@ from itertools import combinations
 import numpy as np
 import pytest
 
-from scheduler.compat.pending import explain_pending, find_minimal_cover
 from scheduler.engine.explain.pending.conflict import find_conflict
+from scheduler.engine.explain.pending.cover import find_smallest_cover
+from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.objects import decode
 from tests.engine.builders import a_cycle, a_node, a_pod
@@ -217,7 +218,7 @@ def test_a_node_that_is_kept_for_somebody_is_told_so():
 def test_an_empty_cluster_is_the_cause_itself():
     cycle = a_cycle(a_pod())
     cycle.run()
-    assert explain_pending(cycle).clause == "the simulation has no nodes"
+    assert describe_pending(cycle).startswith("The simulation has no nodes.")
 
 
 def test_the_fewest_hindrances_are_found():
@@ -231,6 +232,6 @@ def test_the_fewest_hindrances_are_found():
         over[0] = True
         groups = [group for least in range(1, number + 1) for group in combinations(found, least)]
         fewest = next((group for group in groups if np.any([one.rows for one in group], axis=0)[over].all()), ())
-        answer = find_minimal_cover(found, over)
+        answer = [found[index] for index in find_smallest_cover([one.rows[over] for one in found])]
         assert len(answer) == len(fewest)
         assert not answer or np.any([one.rows for one in answer], axis=0)[over].all()

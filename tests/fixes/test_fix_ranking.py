@@ -2,7 +2,6 @@
 
 import pytest
 
-from scheduler.compat.larger_nodes import enlarge_for_competitors
 from scheduler.engine.framework.fixes.change import Create
 from scheduler.engine.framework.fixes.typos import is_misspelling
 from scheduler.engine.simulation.batch import load_simulation
@@ -222,13 +221,6 @@ def test_no_machine_or_device_is_invented():
     assert list_kinds([node(), pod(cpu="5")]) == ["request"]
     assert list_kinds([node(), pod(nodeSelector={"gpu": "true"}, **NEEDS_GPU)]) == []
     assert list_kinds([labelled(node(), {"example.com/rack": "1"}), pod(limits={"example.com/fpga": "1"})]) == []
-
-
-def test_the_node_that_earlier_releases_enlarged_is_still_available():
-    state = load_simulation(dump(build_cluster([*CASES["daemon overhead"][0][:2], pod(cpu="3800m")])), None)
-    tried = next(tried for tried in Search(state, "default/x").tried() if tried.fix.kind == "add-node")
-    ((fix, result),) = enlarge_for_competitors(state, "default/x", tried.fix, tried.result)
-    assert (fix.title, result.fits) == ("Add one node like `a`, but with **4.3** cpu", True)
 
 
 def test_data_is_touched_last_and_only_a_claim_as_new_as_its_pod_counts_as_unused():

@@ -171,13 +171,3 @@ def test_names_stay_text(size):
 
 def test_a_node_that_offers_nothing_has_no_percentages():
     assert draw(PictureNode("n", bricks=()))["n"].words[-2:] == ["–", "–"]
-
-
-def test_released_tuples_keep_their_lengths_and_still_render():
-    from scheduler.reports.picture.cards import Card, CardStyle, render_card
-    from scheduler.reports.picture.stacking import Block
-
-    card = Card(node(pods("web", 2000)), "n", "")
-    style = CardStyle(True, False, True, True, (("leaves", "left"),))
-    assert (len(card), len(style), len(Block(()))) == (8, 5, 5)
-    assert [brick.label for brick in read_drawn_nodes(render_card(card, style).html)["n"].bricks] == ["web"]

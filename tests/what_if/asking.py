@@ -7,12 +7,18 @@ from io import StringIO
 from django.core.management import call_command
 
 from scheduler.analysis.expansion import initialize_unapplied, list_unapplied
+from scheduler.analysis.stepping import SnapshotFacts
 from scheduler.engine.simulation.batch import START_US, load_simulation
+from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.redaction import redact_manifest
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
 from scheduler.reports.what_if_text import list_lines
-from scheduler.what_if.analysis import Analysis
+from scheduler.what_if.analysis import Analysis, Task
+from scheduler.what_if.case import apply_case
+from scheduler.what_if.edit_assessment import Unsimulated
+from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
+from scheduler.what_if.forecast.runs import ForecastRun
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import Result
 
@@ -62,3 +68,29 @@ def redact(objects, key=b"key", keep=()):
 
 def format_table(result: Result, *, verbose: bool = False) -> str:
     return "\n".join(list_lines(result, verbose=verbose))
+
+
+def _load_no_facts(state):
+    return SnapshotFacts()
+
+
+def forecast(objects, *commands):
+    """Return the result of the forecast of an edit that consists of these commands."""
+    before = load(objects)
+    copy = fork(before)
+    events = [event for command in commands for event in copy.handle(command)]
+    return forecast_edit(PlannedEdit(before, events, _load_no_facts, Unsimulated(), events), 1_000).result
+
+
+def try_case(state, question, task=None):
+    """Make the change of the question's run in `state`, as Try does, and return `play_run` of that."""
+    steps = Analysis(state, question).run(task or Task()).steps
+    apply_case(state, _load_no_facts, question, steps)
+    return play_run(state)
+
+
+def play_run(state):
+    """Return the state at which Run ends."""
+    run = ForecastRun(state, _load_no_facts, 1_000, None)
+    run.play()
+    return run.after

@@ -6,19 +6,15 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from scheduler.compat.what_if_branch import start_branch
 
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import POOL_LABEL, CatalogSpec
-from scheduler.engine.simulation.driver import Driver
 from scheduler.reports.what_if import build_tables
-from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
-from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, a_node_class, a_pool, require
 from tests.engine.autoscalers.karpenter.manifests import CAPACITY_TYPE
-from tests.engine.autoscalers.node_group_world import EKS, an_event, wait_for_controllers
-from tests.what_if.asking import ask, find, format_table, load, read
+from tests.engine.autoscalers.node_group_world import EKS, an_event
+from tests.what_if.asking import ask, find, format_table, load, read, try_case
 from tests.what_if.manifests import ZONE, apart, deployment, mounting, pod, running, volume_and_claim
 from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 
@@ -231,12 +227,10 @@ def test_a_node_group_supports_ok_only_within_a_known_maximum(groups, evidence, 
     assert (result.verdict, result.condition) == (verdict, "cluster-autoscaler adds 1 node" * (verdict == "ok"))
 
 
-def test_a_branch_plays_the_scale_up_with_the_questions_instance_types():
+def test_try_plays_the_scale_up_with_the_questions_instance_types():
     simulation = load(a_cluster(a_pool()))
     question = Question("apply", read([deployment("web", 2, "1500m", **apart("web"))]), instance_types=TYPES)
-    steps = Analysis(simulation, question).run(Task()).steps
-    start_branch(simulation, steps, "what-if", question.autoscaler_inputs)
-    Driver(simulation, wait=wait_for_controllers).run_until()
+    simulation = try_case(simulation, question)
     assert all(found.node_name for found in simulation.pods.values())
     assert [found.labels[TYPE] for found in simulation.objects("Node")][3:] == ["m.small"] * 2
 

@@ -6,11 +6,9 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from scheduler.engine.analysis.what_if import assessment as released
 
 from scheduler.analysis.caveats import Caveat, Level, Mention, format_flag, instruct
 from scheduler.reports.controls import format_control, word_for_page
-from scheduler.what_if import outage, unknowns
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.question import OPTIONS
@@ -108,19 +106,6 @@ def test_a_result_of_an_earlier_release_keeps_its_lists():
     result = msgspec.convert(stored, Result)
     assert {caveat.code for caveat in list_caveats(result)} == {"other"}
     assert stored.items() <= msgspec.to_builtins(word_for_page(result)).items()
-
-
-def test_the_checks_of_an_earlier_release_still_take_and_return_sentences():
-    master = node("a", labels={"node-role.kubernetes.io/control-plane": ""})
-    baseline = Baseline(load([master, pod("p", schedulerName="other")]))
-    assessment = released.Assessment(baseline, baseline.start_run("Losing"))
-    outage.check_control_plane(assessment=assessment, names=["a"])
-    assessment.blockers.append(released.ObjectProblem(*KEY, "Mine."))
-    assert assessment.unknowns[0].startswith("The cluster loses 1 of 1 control plane node")
-    result = assessment.finish().result
-    assert (result.verdict, select(result, Level.BLOCKER)) == ("fails", [("other", "web")])
-    doubt = unknowns.doubt_pending_pod(baseline, baseline.state, baseline.state.pod("default/p"))
-    assert (doubt, unknowns.doubt_obstacle(baseline.state, None)) == ("Its scheduler, other, is not simulated.", "")
 
 
 def test_every_option_that_is_mentioned_has_its_flag_and_its_control():

@@ -1,25 +1,16 @@
-"""The run of an edit, without a database. tests/agreement/test_changes.py compares it with the other answers."""
+"""The forecast of an edit, without a database. tests/agreement/test_changes.py compares it with the other answers."""
 
 import pytest
 
-from scheduler.compat.edit_run import simulate_edit
 from scheduler.engine.commands import CreateObject, DeleteObject
-from scheduler.engine.simulation.fork import fork
-from tests.what_if.asking import load
+from tests.what_if.asking import forecast
 from tests.what_if.manifests import deployment, mounting, node, pod, priority_class, running, volume_and_claim, workload
-
-
-def run_edit(objects, *commands):
-    before = load(objects)
-    copy = fork(before)
-    events = [event for command in commands for event in copy.handle(command)]
-    return simulate_edit(before, events, lambda key: None, 1_000)[1]
 
 
 @pytest.mark.parametrize(("sizes", "verdict"), [("322", "unknown"), ("311", "ok")])
 def test_an_edit_that_fits_in_only_one_order_is_unknown(sizes, verdict):
     pods = [pod(f"p{number}", cpu=cpu) for number, cpu in enumerate(sizes)]
-    result = run_edit([node("a"), node("b")], *(CreateObject("Pod", new) for new in pods))
+    result = forecast([node("a"), node("b")], *(CreateObject("Pod", new) for new in pods))
     assert (result.verdict, any(caveat.code == "ties" for caveat in result.caveats)) == (verdict, verdict != "ok")
 
 
@@ -31,12 +22,12 @@ def test_a_workload_without_replicas_still_needs_its_priority_class(name, verdic
         priority_class("unused", 1),
         deployment("web", 0, priorityClassName="high"),
     ]
-    assert run_edit(objects, DeleteObject("PriorityClass", "", name)).verdict == verdict
+    assert forecast(objects, DeleteObject("PriorityClass", "", name)).verdict == verdict
 
 
 def test_a_stateful_set_loses_the_data_of_its_deleted_claim():
     stateful_set, replica = running(workload("StatefulSet", "db", 1), "a")
     replica["spec"] |= mounting("data-db-0")
     objects = [node("a", "a"), *volume_and_claim("data-db-0", "a"), stateful_set, replica]
-    (text,) = run_edit(objects, DeleteObject("PersistentVolumeClaim", "default", "data-db-0")).unknowns
+    (text,) = forecast(objects, DeleteObject("PersistentVolumeClaim", "default", "data-db-0")).unknowns
     assert "loses the data in PersistentVolumeClaim default/data-db-0" in text

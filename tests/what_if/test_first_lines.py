@@ -8,9 +8,10 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import set_version
 from scheduler.reports.what_if_answer import build_short_answer
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.over_time.exclusive import mention_exclusive_pods
+from scheduler.what_if.over_time.exclusive import add_exclusive_pods
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import Side
+from scheduler.what_if.summary import Summary
 from tests.what_if.asking import ask, load, read
 from tests.what_if.manifests import ZONE, deployment, node, pod, priority_class, quota, running, workload, zoned_nodes
 
@@ -96,4 +97,6 @@ def build_side(title, unplaced, single):
 def test_a_comparison_names_the_pod_that_only_the_other_profile_places(unplaced, waiting, addition):
     sides = [build_side("Current", [1, 1, 1], [0, 0, 0]), build_side("Packing", unplaced, [0, 0, 2])]
     counts = {"Current": Counter({"Job a/x": 3}), "Packing": Counter(waiting)}
-    assert mention_exclusive_pods("Keep it: reason.", sides[0], sides, counts).startswith(f"Keep it{addition}")
+    assert add_exclusive_pods(Summary("Keep it", "reason"), sides[0], sides, counts).text.startswith(
+        f"Keep it{addition}"
+    )

@@ -5,8 +5,6 @@ import random
 
 import pytest
 
-from scheduler.analysis.settling import play_to_end
-from scheduler.compat.what_if_branch import start_branch
 from scheduler.conformance.cases import cases_of
 from scheduler.engine.config.policy import convert_policy
 from scheduler.engine.config.presets import get_preset
@@ -19,7 +17,7 @@ from scheduler.manifests.what_if_scenarios import plan_scenario
 from scheduler.reports.profile_comparison import build_metrics_table, export_profile
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.over_time.meter import Meter
-from scheduler.what_if.over_time.recommendation import recommend_profile
+from scheduler.what_if.over_time.recommendation import choose_profile
 from scheduler.what_if.over_time.timeline import extend_means
 from scheduler.what_if.question import ProfileChoice, Question
 from scheduler.what_if.result import Side
@@ -28,7 +26,7 @@ from tests.engine.vectors import ROOT
 from tests.sampling import sample_cases
 from tests.scheduler.commands import run
 from tests.what_if.arrival_inputs import HEADER
-from tests.what_if.asking import ask, load
+from tests.what_if.asking import ask, load, play_run, try_case
 from tests.what_if.manifests import (
     ZONE,
     configuration,
@@ -186,16 +184,16 @@ def test_a_preset_keeps_what_it_does_not_set():
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "ReplicaSet"])
-def test_a_replay_ends_as_the_first_seed_does(kind):
+@pytest.mark.parametrize(("kind", "restarts"), [("Deployment", 2), ("StatefulSet", 2), ("ReplicaSet", 1)])
+def test_try_ends_as_the_first_seed_does(kind, restarts):
     state = load([*zoned_nodes(2), workload(kind, "web", 3, "700m"), deployment("api", 3, "300m")])
     state.change_settings(state.settings.default_grace_periods(True))
-    outcome = Analysis(state, Question("profile", restarts=2)).run(Task(("bin-packing",)))
-    start_branch(state, outcome.steps, "replay")
-    first_cycle = state.last_cycle
-    play_to_end(state, 1000)
+    state = play_run(state)
+    question, task, first_cycle = Question("profile", restarts=restarts), Task(("bin-packing",)), state.last_cycle
+    outcome = Analysis(state, question).run(task)
+    state = try_case(state, question, task)
     metrics = outcome.result.sides[0].metrics
-    assert [state.last_cycle - first_cycle] == metrics["pods_placed"] == [12]
+    assert [state.last_cycle - first_cycle] == metrics["pods_placed"] == [6 * restarts]
     assert all(metrics[name] == [value] for name, value in Meter(state).read()._asdict().items())
 
 
@@ -223,9 +221,9 @@ def build_side(name, **metrics):
     ],
 )
 def test_only_a_clear_saving_without_drawbacks_is_recommended(metrics, chosen, text):
-    side, summary = recommend_profile(build_side("current", nodes_in_use=[9, 10]), [build_side("new", **metrics)], ())
+    side, summary = choose_profile(build_side("current", nodes_in_use=[9, 10]), [build_side("new", **metrics)], ())
     assert side.name == chosen
-    assert text in summary
+    assert text in summary.text
 
 
 @pytest.mark.slow
@@ -264,7 +262,7 @@ def test_all_profiles_are_measured_over_the_longest_run():
 def test_a_long_run_does_not_hide_longer_waits():
     current, new = build_side("current", mean_wait=[0, 0]), build_side("new", mean_wait=[60, 60])
     new.run_metrics = {"nodes_in_use": [3, 3]}
-    assert recommend_profile(current, [new], ())[0] is current
+    assert choose_profile(current, [new], ())[0] is current
 
 
 @pytest.mark.parametrize("seed", sample_cases(range(40), every=20))

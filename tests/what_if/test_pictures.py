@@ -1,12 +1,13 @@
 """What the pictures of a result show agrees with the rest of the result."""
 
+from collections import Counter
+
 import msgspec
 import pytest
 
 from scheduler.analysis.node_tiles import PodGroup
-from scheduler.compat.answer_tiles import build_result_map
-from scheduler.compat.node_map import arrange_maps
-from scheduler.compat.result_page import arrange_answer
+from scheduler.reports.result_picture import build_result_picture
+from scheduler.reports.what_if import build_tables
 from scheduler.what_if.pictures import MAX_ALIKE
 from scheduler.what_if.result import Replacements
 from tests.what_if.asking import ask
@@ -49,8 +50,8 @@ def test_a_release_marks_the_node_that_lacks_room_for_its_daemon_pod(cpu, states
 
 def test_a_surge_shows_the_old_node_removed_and_its_copy_added():
     result = ask(WEB, "drain", nodes=("a1", "b1"), surge=1)
-    notes = [row[3] for row in build_result_map(result).layout.table.rows]
-    assert notes[:2] == ["replaced", "replaced"]
+    notes = {node.name: node.note for node in build_result_picture(result).nodes}
+    assert notes["a1"] == notes["b1"] == "replaced"
     after = get_states(result.pictures.after)
     assert (after["a1"], after["a1-new-1"]) == ("removed", "added")
 
@@ -60,17 +61,16 @@ def test_a_large_map_is_stored_in_part_but_counts_every_node():
     result = ask(nodes, "outage", selector=f"{ZONE}=a", seeds=1)
     pictures = msgspec.convert(msgspec.to_builtins(result), type(result)).pictures
     assert len(pictures.after) == 2 * (MAX_ALIKE + 1)
-    after = arrange_maps(pictures.before, pictures.after)[1]
-    assert (after.nodes, [cells[0].folded for _, cells in after.zones]) == (
-        200,
-        [[("lost", "+89 lost")], [("", "100 nodes")]],
-    )
+    counts = Counter()
+    for tile in pictures.after:
+        counts[tile.zone, tile.state] += tile.nodes
+    assert counts == {("a", "lost"): 100, ("b", ""): 100}
 
 
 def test_a_scale_down_leads_with_its_warnings_and_shows_no_saving_without_prices():
     result = ask(
         [pool(), *machines("n1", "n2"), pod("debug", "n1"), *running(deployment("web", 1), "n2")], "scale-down"
     )
-    answer = arrange_answer(result, 10, has_controls=True)["answer"]
-    assert ([row[0] for row in answer.warnings.rows], get_states(result.pictures.after)["n1"]) == (["n1"], "problem")
-    assert (result.saving, [figure for figure in answer.figures if "hour" in figure.label]) == (None, [])
+    (warnings,) = (table for table in build_tables(result, 10) if table.code == "warnings")
+    assert ([row[0] for row in warnings.rows], get_states(result.pictures.after)["n1"]) == (["n1"], "problem")
+    assert result.saving is None

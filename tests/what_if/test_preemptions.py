@@ -2,10 +2,8 @@
 
 import pytest
 
-from scheduler.compat.edit_run import simulate_edit
 from scheduler.engine.commands import CreateObject
-from scheduler.engine.simulation.fork import fork
-from tests.what_if.asking import ask, find, load
+from tests.what_if.asking import ask, find, forecast
 from tests.what_if.manifests import budget, deployment, node, priority_class, running, workload
 
 HIGH = {"priorityClassName": "high"}
@@ -57,8 +55,7 @@ def test_a_workload_that_preempts_its_own_old_pods_is_not_its_own_victim():
 
 
 def test_the_forecast_of_an_edit_names_the_budget():
-    before = load(build_cluster(budget("ledger", maxUnavailable=1)))
-    events = fork(before).handle(CreateObject("Deployment", deployment("render", 2, "3", **HIGH)))
-    row = find(simulate_edit(before, events, lambda key: None, 1_000)[1], "ledger")
+    objects = build_cluster(budget("ledger", maxUnavailable=1))
+    row = find(forecast(objects, CreateObject("Deployment", deployment("render", 2, "3", **HIGH))), "ledger")
     assert row.reason == "Insufficient cpu"
     assert row.explanation.endswith(BROKEN)

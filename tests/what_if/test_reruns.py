@@ -3,7 +3,6 @@
 import msgspec
 import pytest
 
-from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.errors import Refused
 from scheduler.engine.settings import set_version
 from scheduler.what_if.analysis import Analysis
@@ -12,7 +11,7 @@ from scheduler.what_if.rerun import build_rerun
 from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, a_pool, require
 from tests.engine.autoscalers.node_group_world import EKS
-from tests.what_if.asking import ask, find, load, read
+from tests.what_if.asking import ask, find, load, read, try_case
 from tests.what_if.manifests import (
     KEY,
     SCRATCH,
@@ -110,10 +109,10 @@ def test_a_fix_that_uncovers_another_blocker_leads_to_the_next_fix():
     assert verdicts == [("fails", "fails"), ("ok", "ok")]
 
 
-def test_a_branch_of_a_rerun_has_the_fix():
+def test_a_tried_rerun_has_the_fix():
     state = load(SPREAD)
     question = build_rerun(OUTAGE, Analysis(state, OUTAGE).answer().fixes[0])
-    start_branch(state, Analysis(state, question).run(Task(("",))).steps, "what-if")
+    state = try_case(state, question, Task(("",)))
     spec = state.get_manifest(KEY)["spec"]["template"]["spec"]
     assert (spec["topologySpreadConstraints"][0]["nodeTaintsPolicy"], spec["containers"][0]["args"]) == (
         "Honor",

@@ -2,19 +2,15 @@
 
 import pytest
 
-from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import CatalogSpec, Offering
-from scheduler.engine.simulation.driver import Driver
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.values.cron import find_last_start
-from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
-from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, require
 from tests.engine.autoscalers.karpenter.manifests import GPU, instance_type
-from tests.what_if.asking import ask, load
+from tests.what_if.asking import ask, load, try_case
 from tests.what_if.manifests import HOSTNAME, apart, budget, deployment, node, pod, running, spread, workload
 from tests.what_if.node_pools import PRICES, machines, pool, web
 
@@ -125,7 +121,7 @@ def test_a_balanced_pool_keeps_a_node_whose_many_pods_outweigh_the_saving():
     assert "saving 25.0% of its cost" in ask_about_n1([pool(consolidationPolicy="Balanced"), *objects])
 
 
-def test_karpenter_replaces_a_node_by_a_cheaper_one_and_a_branch_repeats_that():
+def test_karpenter_replaces_a_node_by_a_cheaper_one_and_try_repeats_that():
     objects = [pool(), *machines("n1"), *web("n1"), workload("DaemonSet", "agent", cpu="100m")]
     result = ask(objects, "scale-down", instance_types=PRICES, seeds=0)
     (launch,) = result.launches
@@ -133,8 +129,7 @@ def test_karpenter_replaces_a_node_by_a_cheaper_one_and_a_branch_repeats_that():
     assert result.headline == "ok if Karpenter adds 1 node: 1 of 1 node can go (n1)."
     assert "moves 1 pod and saves 0.05 per hour" in result.summary
     state, question = load(objects), Question("scale-down", instance_types=PRICES, seeds=1)
-    start_branch(state, Analysis(state, question).run(Task()).steps, "plan", question.autoscaler_inputs)
-    Driver(state, wait=lambda state: state.next_timer_us if len(state.agenda) else None).run_until()
+    state = try_case(state, question)
     assert [found.name for found in list_nodes(state)] == [launch.node]
     assert [found.node_name for found in state.pods.values()] == [launch.node] * 2
 

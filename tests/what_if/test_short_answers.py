@@ -9,7 +9,7 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.notices import Coverage, build_omission
 from scheduler.reports.what_if_answer import build_short_answer
-from scheduler.reports.what_if_page import arrange_result, build_result_page
+from scheduler.reports.what_if_page import build_result_page
 from scheduler.reports.what_if_text import format_markdown
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.baseline import Baseline
@@ -81,7 +81,6 @@ def test_the_folded_line_names_each_fate_once():
         for name in "abcde"
     ]
     assert build_result_page(result, 10).folded_label == "Also: 2 degraded"
-    assert arrange_result(result, 10).map.layout.nodes  # as released
 
 
 def test_an_upgrade_that_stops_does_not_count_the_later_nodes_as_blocked():

@@ -227,7 +227,7 @@ def check_names(world: World, pod: Pod, conflict: Conflict) -> Iterator[str]:
 
 
 def check_blame(world: World, pod: Pod, conflict: Conflict) -> Iterator[str]:
-    if conflict.blamed and not fits(remove(world, conflict.blamed), pod):
+    if (blamed := list_blamed_pods(conflict)) and not fits(remove(world, blamed), pod):
         yield "removing the blamed pods does not help"
     for party in conflict.parties:
         if party.role == "holder" and not party.pods:
@@ -255,3 +255,8 @@ def check_setting(world: World, pod: Pod, conflict: Conflict) -> Iterator[str]:
         changed = structs.replace(pod, spec=structs.replace(pod.spec, topology_spread_constraints=rules))
         if all("PodTopologySpread" in told(world, changed, node) for node in nodes):
             yield f"changing {conflict.setting} would not help"
+
+
+def list_blamed_pods(conflict):
+    """Return the keys of the pods that the parties blame. The pod fits once they are all removed."""
+    return tuple(dict.fromkeys(pod.key for party in conflict.parties for pod in party.pods))

@@ -3,14 +3,14 @@
 import pytest
 
 from tests.diagnosis.first_fix_check import check_first_fixes
-from tests.engine.oracle.cause_check import check_cause
+from tests.engine.oracle.cause_check import check_cause, list_blamed_pods
 from tests.sampling import sample_cases
 
 
 def test_causes_hold_on_random_clusters():
     results = {seed: check_cause(seed) for seed in range(150)}
     assert {seed: faults for seed, (_, faults) in results.items() if faults} == {}
-    assert sum(bool(conflict and conflict.blamed) for conflict, _ in results.values()) > 15
+    assert sum(bool(conflict and list_blamed_pods(conflict)) for conflict, _ in results.values()) > 15
 
 
 @pytest.mark.slow

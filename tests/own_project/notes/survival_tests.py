@@ -16,7 +16,7 @@ from scheduler.engine.errors import Refused
 from scheduler.models import Cluster, KubeObject, Node, Pod, QueueEntry, UnitedDeployment
 from scheduler.runner.loop import Runner
 from scheduler.services.edits.edit_removal import remove_edit
-from scheduler.services.edits.reruns import edit_at, visit_past
+from scheduler.services.edits.reruns import edit_at
 from scheduler.services.writing.projection import differences, rebuild
 from tests.scheduler.admin.admin_page import page
 from tests.scheduler.builders import a_node, a_pod, a_storage_class, manifests
@@ -128,7 +128,7 @@ def test_references_survive_what_their_objects_survive(cluster, deleted, act):
     assert (differences(cluster.pk), deleted) == ([], [])
 
 
-@pytest.mark.parametrize("way", ["edit", "visit", "remove"])
+@pytest.mark.parametrize("way", ["edit", "remove"])
 def test_references_survive_if_their_object_is_added_again_by_the_same_command(cluster, deleted, way):
     first = cordon(cluster)
     Node.objects.create(cluster=cluster, name="late")
@@ -138,11 +138,8 @@ def test_references_survive_if_their_object_is_added_again_by_the_same_command(c
     lock_nodes()
     if way == "edit":
         edit_at(cluster.pk, cluster.seq, read_head(cluster), partial(cordon, cluster, "node-1"))
-    elif way == "remove":
-        remove_edit(cluster.pk, first.first_seq, "", read_head(cluster))
     else:
-        with visit_past(cluster.pk, cluster.seq):
-            assert not Node.objects.filter(name="late")
+        remove_edit(cluster.pk, first.first_seq, "", read_head(cluster))
     assert (read_references(), differences(cluster.pk), deleted) == (references, [], [])
 
 

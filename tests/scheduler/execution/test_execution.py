@@ -7,7 +7,6 @@ from scheduler.execution import decide, load_report
 from scheduler.execution.exchange import Exchange, Result, pack
 from scheduler.execution.ranges import MAX_TASKS, choose_range_size, split_ranges
 from scheduler.execution.redis import client
-from scheduler.execution.report import save_report
 from scheduler.execution.signing import SealError, seal, unseal
 from tests.scheduler.execution.fake_cycle import FakeCycle, Prepared
 
@@ -88,13 +87,11 @@ def test_without_a_broker_the_cycle_runs_in_this_process(no_redis):
 
 
 @services
-def test_a_map_task_has_its_range_even_if_an_earlier_release_reported_it(redis_url):
+def test_a_map_task_has_its_range(redis_url):
     cycle = FakeCycle(3)
     _, tasks = decide(cycle, cluster_id=1, range_size=2)
     spans = {task["label"]: task["span"] for task in tasks if "span" in task}
     assert spans == {"nodes 1–2": [0, 2], "node 3": [2, 3]}
-    earlier = [{key: value for key, value in task.items() if key != "span"} for task in tasks]
-    save_report(1, cycle.number, {**load_report(1, cycle.number), "tasks": earlier})
     assert load_report(1, cycle.number)["tasks"] == tasks
 
 

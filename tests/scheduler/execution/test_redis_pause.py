@@ -157,7 +157,7 @@ def test_a_refusal_pauses_all_but_needed_commands_for_a_while(tmp_path_factory, 
     with using_redis(f"unix://{directory}/s.sock", settings):
         assert presence.alive("worker") is None
         with run_redis(directory):
-            assert (presence.alive("worker"), redis.is_reachable()) == (None, True)
+            assert (presence.alive("worker"), redis.try_command(redis.client().ping, is_needed=True)) == (None, True)
             clock.monotonic.return_value = redis.PAUSE_SECONDS
             assert presence.alive("worker") is False
 

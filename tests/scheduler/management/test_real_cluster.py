@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from scheduler.compat.commands import explain
+from scheduler.management.explaining import Explainer
 from scheduler.management.offline import Input, read
 
 REAL = Path(os.environ.get("PODIUM_DATA_DIR") or "/nonexistent") / "real-1.36"
@@ -45,7 +45,7 @@ def explained(key: str):
         if name == key and any(one.get("message") == message for one in pod["status"].get("conditions", [])):
             break
     others = [one for one in dump().manifests if one["kind"] != "Pod"]
-    (one,) = explain(replace(dump(), manifests=[*others, *pods.values()]), key, sample=False)
+    (one,) = Explainer(replace(dump(), manifests=[*others, *pods.values()]), key).explain(sample=False)
     return one
 
 

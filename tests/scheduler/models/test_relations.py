@@ -213,7 +213,7 @@ def test_a_controller_may_be_cluster_scoped():
     assert (pod.controller, owner.pods.get()) == (owner, pod)
 
 
-def test_as_released_a_nodes_pods_are_a_queryset(cluster, node):
+def test_a_nodes_pods_are_a_queryset(cluster, node):
     others = cluster.pod_set.filter(name__startswith="web")
     united, web = node.pods
     assert isinstance(node.pods, QuerySet)
@@ -233,7 +233,7 @@ def test_as_released_a_nodes_pods_are_a_queryset(cluster, node):
     assert (list(Node(cluster=cluster, name="node-0").pods), list(Node(name="node-0").pods)) == ([united, web], [])
 
 
-def test_as_released_a_nodes_pods_are_written_through_the_log(cluster, node):
+def test_a_nodes_pods_are_written_through_the_log(cluster, node):
     async def change():
         names = [pod.name async for pod in node.pods]
         return names, await node.pods.aupdate(milli_cpu=500), await node.pods.adelete()
@@ -247,7 +247,7 @@ def test_as_released_a_nodes_pods_are_written_through_the_log(cluster, node):
         node.pods = []
 
 
-def test_as_released_a_pods_node_is_current_and_can_be_assigned(cluster, node):
+def test_a_pods_node_is_current_and_can_be_assigned(cluster, node):
     pod = Pod.objects.create(cluster=cluster, name="new", node=node)
     assert pod.node.pod_count == 3
     node.delete()

@@ -32,7 +32,7 @@ def count_tasks():
 def read_scores(cluster, number):
     cluster.refresh_from_db()
     with open_attempt(cluster, cycle_record(cluster.pk, number, cluster.seq)) as attempt:
-        return build_map_reduce(attempt)
+        return build_map_reduce(attempt, [])
 
 
 def play(cluster, runner, pace):

@@ -5,8 +5,6 @@ import json
 import pytest
 from django.test import Client
 from msgspec.structs import replace
-from scheduler.compat.latest_edits import describe_change
-from scheduler.compat.what_if_branch import start_branch
 
 from dashboard.clusters.forms import build_fields, parse_settings
 from dashboard.learn.lesson import load_library
@@ -24,11 +22,11 @@ from scheduler.mirror.recorder import Recorder
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
 from scheduler.services.accounts.tokens import create_api_token
+from scheduler.services.edits.edit_wording import describe_edits
 from scheduler.services.edits.undo import undoables
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.resources.mirrors import create_mirror
-from scheduler.services.trials.fixes import fix_branch
-from scheduler.services.writing.commit import execute, write
+from scheduler.services.writing.commit import execute
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question
@@ -156,14 +154,6 @@ def test_simulate_counts_every_eviction_and_until_judges_its_own_moment(simulate
         in run(capsys, "simulate", *written(tmp_path, objects), *options, "--until", "1m").out
     )
     assert run(capsys, "simulate", *written(tmp_path, objects), *options, "--until", "5s").status == 0
-
-
-@stored
-def test_the_node_form_keeps_the_time_of_an_unchanged_taint():
-    taints = NO_EXECUTE["spec"]["taints"]
-    timed = {"taints": [taints[0] | {"timeAdded": "2025-01-01T00:00:00Z"}]}
-    services.node_edit(create(a_node("n1") | {"spec": timed}).pk, "n1", {"team": "a"}, taints)
-    assert Node.objects.get().manifest["spec"] == timed
 
 
 def test_an_unready_node_without_its_taint_gives_a_warning(simulate):
@@ -376,7 +366,7 @@ def test_services_delete_at_once_unless_they_are_asked_for_a_grace_period(change
     change(cluster.pk)
     edit = Edit.objects.get()
     assert list(list_statuses(cluster).values()) == left
-    assert describe_change(cluster.pk, edit.first_seq, edit.last_seq).action == action
+    assert describe_edits(cluster.pk, [edit]).action == action
     services.undo(cluster.pk)
     assert list_statuses(cluster) == {"low": "Running"}
 
@@ -400,8 +390,6 @@ def test_verdicts_assume_that_pods_stop_at_once(has_preempted):
     result = Analysis(read_state(cluster), Question("outage", nodes=("n1",))).answer()
     assert [row.name for row in result.workloads] == ["high"]
     assert any("pods stop at once" in text for text in result.assumptions)
-    write(cluster.pk, lambda state: start_branch(state, [], "replay"))
-    assert (list_statuses(cluster), read_state(cluster).settings.grace_periods) == (DONE, False)
 
 
 @stored
@@ -420,13 +408,6 @@ def test_a_step_to_the_next_reconcile_goes_on_when_only_a_stop_is_due():
     cluster = preempt(settings=Settings(controllers=True))
     services.controllers_step(cluster.pk)
     assert list_statuses(cluster) == {"high": "Pending"}
-
-
-@stored
-def test_the_branch_of_a_fix_goes_on_as_its_trial_did():
-    cluster = create(*FULL, a_pod("big", cpu="3"))
-    fix = Search(read_state(cluster), "default/big").try_candidate(0).fix
-    assert read_state(fix_branch(cluster.pk, cluster.seq, "default/big", fix.id)).settings.grace_periods is False
 
 
 @stored

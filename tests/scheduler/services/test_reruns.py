@@ -20,8 +20,8 @@ from scheduler.models import Event, Node, Pod
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import Position
-from scheduler.selectors.steps import summarize_step
-from scheduler.services.edits.reruns import NotNow, edit_at, list_skipped_edits, visit_past
+from scheduler.selectors.steps import describe_steps
+from scheduler.services.edits.reruns import NotNow, edit_at, list_skipped_edits
 from scheduler.services.resources.objects import manifest_of, save_objects
 from scheduler.services.resources.pods import pods_activate
 from scheduler.services.resources.profiles import set_early_pop
@@ -57,7 +57,7 @@ def edit_start(cluster, change=None):
 
 def describe_last_step(cluster):
     latest = type(cluster).objects.get(pk=cluster.pk)
-    return summarize_step(latest, Position(latest.seq)).last
+    return describe_steps(latest, Position(latest.seq)).last
 
 
 def list_carried(cluster):
@@ -155,7 +155,7 @@ def test_an_edit_in_a_replaced_run_continues_that_run(cluster):
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_an_invalid_or_empty_edit_and_a_visit_leave_nothing_in_the_log_or_the_caches(cluster):
+def test_an_invalid_or_empty_edit_leaves_nothing_in_the_log_or_the_caches(cluster):
     head, old_run = read_head(cluster), read_run(cluster)
 
     def fail():
@@ -172,8 +172,6 @@ def test_an_invalid_or_empty_edit_and_a_visit_leave_nothing_in_the_log_or_the_ca
         partial(services.profile_change, cluster.pk, {}),
     ):
         assert not edit_at(cluster.pk, cluster.seq, head, change).events
-    with visit_past(cluster.pk, cluster.seq):
-        assert not any(pod.node_name for pod in (*Pod.objects.all(), *store.state_at(cluster.pk).pods.values()))
     assert (read_head(cluster), read_run(cluster)) == (head, old_run)
     finish_run(cluster)
     for seq in range(head, read_head(cluster)):

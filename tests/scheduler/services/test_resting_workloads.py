@@ -9,7 +9,6 @@ import pytest
 from msgspec import to_builtins
 
 from scheduler import store
-from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import examine_snapshot, force_controllers, wait_for_change
 from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
@@ -146,7 +145,7 @@ def play_session(start, seed):
         yield "findings", audit_cluster(ProblemFinder(state, steps=MAX_STEPS)).findings
         yield (
             "counts",
-            [*summarize_workloads(state).items(), *count_all_replicas(state, list_lost_nodes(state)).items()],
+            [*summarize_workloads(state).items(), *count_all_replicas(state).items()],
         )
         if draw.random() < 0.7:
             state.switch_controllers(on=False)

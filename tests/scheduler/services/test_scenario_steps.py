@@ -8,7 +8,7 @@ import pytest
 from django.core.management import call_command
 
 from scheduler import services, store
-from scheduler.compat.replays import settle_branch
+from scheduler.analysis.settling import play_to_end
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock, LoadScenario
 from scheduler.engine.errors import Invalid
@@ -23,6 +23,7 @@ from scheduler.services.edits.undo import undoable
 from scheduler.services.resources.objects import manifest_of, objects_change
 from scheduler.services.writing.commit import execute
 from scheduler.services.writing.projection import differences
+from scheduler.services.writing.settling import MAX_STEPS
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.builders import START_US, a_cluster, a_pod
 from tests.what_if import manifests as build
@@ -70,7 +71,7 @@ def test_a_step_keeps_the_edits_made_since_loading(action):
 def test_a_patch_keeps_what_happened_earlier_in_the_same_write():
     key, pod = ("Pod", "default", "new"), a_pod("new", hostname="unread")
     cluster_id = load([{"at": "1s", "object": pod}, build_step("patch", key, metadata=GOLD)])
-    settle_branch(cluster_id)
+    services.write(cluster_id, lambda state: play_to_end(state, MAX_STEPS), is_step=True)
     stored = manifest_of(cluster_id, key)
     assert (stored["spec"]["hostname"], stored["metadata"]["labels"]["tier"]) == ("unread", "gold")
     assert (stored["status"]["phase"], stored["status"]["startTime"][:19]) == ("Running", "2026-01-01T00:00:01")

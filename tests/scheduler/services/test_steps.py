@@ -11,7 +11,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.state.owners import MANAGED
 from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.selectors.history import History, HistoryCursor, Position
-from scheduler.selectors.steps import summarize_step
+from scheduler.selectors.steps import describe_steps
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.resources.workloads import workloads_scale
 from tests.sampling import sample_cases
@@ -27,7 +27,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("no_redis"), pytest
 
 def summarize(cluster, position=None, **options):
     cluster.refresh_from_db()
-    return summarize_step(cluster, position or Position(cluster.seq), **options)
+    return describe_steps(cluster, position or Position(cluster.seq), **options)
 
 
 def step_to_end(cluster, **options):
@@ -36,8 +36,8 @@ def step_to_end(cluster, **options):
     for _ in range(40):
         summary = summarize(cluster, **options)
         summaries[Position(cluster.seq)] = summary
-        assert summary.is_done == (services.take_step(cluster.pk, **options) is None)
-        if summary.is_done:
+        assert bool(summary.outlook.end) == (services.take_step(cluster.pk, **options) is None)
+        if summary.outlook.end:
             return summaries
     raise AssertionError("the steps do not end")
 
@@ -76,11 +76,11 @@ def test_the_tour_does_what_each_step_announces_and_its_history_repeats_it():
     said = list(summaries.values())
     assert len(said) <= 31
     for before, after in pairwise(said):
-        if before.next.startswith("Schedule"):
-            assert after.last.startswith(f"`{before.next.split('`')[1]}`")
+        if before.outlook.text.startswith("Schedule"):
+            assert after.last.startswith(f"`{before.outlook.text.split('`')[1]}`")
         else:
-            assert before.next.endswith(after.last)
-    assert "In 8s: `shop/report` moves to ActiveQ: the backoff expired." in [summary.next for summary in said]
+            assert before.outlook.text.endswith(after.last)
+    assert "In 8s: `shop/report` moves to ActiveQ: the backoff expired." in [summary.outlook.text for summary in said]
     assert "`shop/payments` preempts `shop/preview` on `node-c2`." in [summary.last for summary in said]
     assert walk_history(cluster) == list(summaries)
     assert {position: summarize(cluster, position) for position in summaries} == summaries
@@ -112,7 +112,7 @@ def test_an_edit_is_one_step_and_undone_steps_leave_the_history():
     assert summarize(cluster).last == "Edit 1. Add: `50 Pods`."
     last = services.take_step(cluster.pk)
     assert [position.seq for position in walk_history(cluster)] == [start, first, edited, last]
-    assert summarize(cluster, Position(undone)).next.startswith("These steps were undone")
+    assert summarize(cluster, Position(undone)).outlook.text.startswith("These steps were undone")
 
 
 @pytest.mark.slow
@@ -122,7 +122,7 @@ def test_back_and_step_are_opposites_after_random_edits_and_resets(seed):
     Life(cluster.pk, seed).live(40)
     assert set(walk_history(cluster)) <= set(walk_history(cluster, by_phase=True))
     for seq in sample_cases(range(1, cluster.seq + 1), 7):
-        assert summarize(cluster, Position(seq), by_phase=bool(seq % 2)).next
+        assert summarize(cluster, Position(seq), by_phase=bool(seq % 2)).outlook.text
 
 
 @pytest.mark.slow
@@ -130,8 +130,8 @@ def test_step_and_a_run_until_done_switch_the_controllers_on(runner):
     stepped, run, settled = (a_cluster(2, 1, 0, more=[deployment("api", 2)]) for _ in range(3))
     summaries = step_to_end(stepped)
     said = list(summaries.values())
-    assert said[1].next == said[2].last == "Deployment `default/api` creates 1 ReplicaSet."
-    assert said[-1].next == "Nothing is left to step. 3 pods are on nodes. `default/api` has 2 of 2 pods Ready."
+    assert said[1].outlook.text == said[2].last == "Deployment `default/api` creates 1 ReplicaSet."
+    assert said[-1].outlook.text == "Nothing is left to step. 3 pods are on nodes. `default/api` has 2 of 2 pods Ready."
     services.run_start(run.pk, 0, "done")
     assert turns(runner, run).wanted_reason.startswith("Controllers were switched on")
     assert walk_history(run) == walk_history(stepped) == list(summaries)
@@ -147,11 +147,11 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     assert services.take_step(cluster.pk) is None
     services.objects_apply(cluster.pk, [deployment("api", 1)])
     *_, ending = step_to_end(cluster).values()
-    assert ending.next == (
+    assert ending.outlook.text == (
         "Nothing is left to step. 1 pod is on a node. `default/api` has 1 of 1 pod Ready. "
         "Short of pods: `default/stuck`."
     )
-    assert ending.has_problems
+    assert ending.outlook.end.has_problems
 
 
 @pytest.mark.slow
@@ -159,10 +159,10 @@ def test_an_imported_workload_follows_an_edit_that_keeps_its_generation():
     imported = deployment("api", 1) | {"status": {"observedGeneration": 4}}
     imported["metadata"]["generation"] = 4
     cluster = a_cluster(2, 0, 0, more=[imported])
-    assert summarize(cluster).is_done
+    assert summarize(cluster).outlook.end
     workloads_scale(cluster.pk, [("Deployment", "default", "api")], 2)
     *_, ending = step_to_end(cluster).values()
-    assert ending.next == "Nothing is left to step. 2 pods are on nodes. `default/api` has 2 of 2 pods Ready."
+    assert ending.outlook.text == "Nothing is left to step. 2 pods are on nodes. `default/api` has 2 of 2 pods Ready."
 
 
 def test_step_starts_the_autoscalers_that_the_user_chose():
@@ -176,7 +176,7 @@ def test_step_starts_the_autoscalers_that_the_user_chose():
     said = list(step_to_end(cluster).values())
     assert said[2].last.startswith("Karpenter creates 1 NodeClaim for pods such as `default/")
     assert sum("The new node is for pods such as `default/" in summary.last for summary in said) == 1
-    assert not said[-1].has_problems
+    assert not said[-1].outlook.end.has_problems
 
 
 @pytest.mark.sweep
@@ -197,7 +197,7 @@ def test_step_runs_the_cluster_autoscaler_that_the_input_shows(mode, nodes):
 
 
 def test_the_end_names_untouched_workloads_that_are_not_ready():
-    ending = summarize(finish(DEMOS["autoscaled"]())).next
+    ending = summarize(finish(DEMOS["autoscaled"]())).outlook.text
     assert "`shop/checkout`" in ending.partition("Short of pods:")[2]
 
 
@@ -206,7 +206,7 @@ def test_a_stopped_rollout_names_its_partition():
     database["spec"]["updateStrategy"] = {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}
     cluster = finish(a_cluster(2, 0, 0, more=[database]))
     change(cluster, [("StatefulSet", "default", "db")], {"spec": {"template": {"metadata": {"labels": {"v": "2"}}}}})
-    assert "1 old left. The partition is 1 in `db`." in summarize(finish(cluster)).next
+    assert "1 old left. The partition is 1 in `db`." in summarize(finish(cluster)).outlook.text
 
 
 @pytest.mark.slow
@@ -214,7 +214,7 @@ def test_steps_end_where_a_run_ends_although_a_controller_retries_for_ever(runne
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
     stepped, run = (a_cluster(1, 0, 0, more=[quota, deployment("api", 1)]) for _ in range(2))
     *_, ending = step_to_end(stepped).values()
-    assert ending.has_timer
+    assert ending.outlook.end.is_out_of_time or ending.outlook.end.timer_us is not None
     services.run_start(run.pk, 0, "done")
     assert turns(runner, run).seq == stepped.seq
 
@@ -236,7 +236,7 @@ def test_new_pods_get_the_sidecar_and_the_priority_that_only_the_imported_pods_s
     sidecar = {"name": "proxy", "image": "proxy", "resources": {"requests": {"cpu": "2"}}}
     pod["spec"] = pod["spec"] | {"priority": 7, "containers": [*pod["spec"]["containers"], sidecar]}
     cluster = a_cluster(0, 0, 0, more=[a_node("n1", cpu="5"), *owners, pod])
-    assert summarize(cluster).is_done
+    assert summarize(cluster).outlook.end
     workloads_scale(cluster.pk, [("Deployment", "default", "web")], 2)
     summaries = step_to_end(cluster)
     pods = store.state_at(cluster.pk).pods.values()
@@ -248,4 +248,4 @@ def test_the_end_says_why_an_autoscalers_empty_nodes_stay():
     cluster = DEMOS["autoscaled"]()
     workloads_scale(cluster.pk, [("Deployment", "batch", "render")], 0)
     finish(cluster)
-    assert "2 empty nodes stay: Run does not simulate routine scale-down." in summarize(cluster).next
+    assert "2 empty nodes stay: Run does not simulate routine scale-down." in summarize(cluster).outlook.text

@@ -14,17 +14,15 @@ from django.db import DatabaseError, OperationalError, connection, transaction
 
 from config import cli
 from config.write_tracking import SavedWrites, track_writes
-from scheduler import services, store
-from scheduler.fixes.search import Search
-from scheduler.models import Cluster, Event, Node, Pod
+from scheduler import services
+from scheduler.models import Event, Node, Pod
 from scheduler.runner import loop
 from scheduler.services import run_start
-from scheduler.services.trials.fixes import branch_with_remedy, find_pod_remedy
 from scheduler.services.writing.sql import insert_values
 from scheduler.services.writing.write_failures import STOP_REASON, has_recent_failure, record_success
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.admin.admin_page import edited, opened, page, run_action
-from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.builders import a_cluster
 from tests.scheduler.runner.running import runner, seqs, turns
 from tests.scheduler.services.full_disk import fill_disk
 
@@ -126,15 +124,6 @@ def test_a_drain_and_a_pause_need_one_commit(cluster, monkeypatch):
     with fill_disk(after=1):
         services.run_pause(cluster.pk)
     assert has_recent_failure()  # of the checkpoint
-
-
-def test_a_branch_is_saved_together_with_its_fix(cluster):
-    seq = services.objects_apply(cluster.pk, [a_pod("large", cpu="64")]).last_seq
-    state = store.state_at(cluster.pk)
-    remedy = find_pod_remedy(state, "default/large", Search(state, "default/large").candidates[0][0].id)
-    with fill_disk(after=1):
-        branch_with_remedy(cluster.pk, seq, remedy)
-    assert Cluster.objects.get(parent=cluster, seq__gt=seq).applied_fix
 
 
 @pytest.mark.slow

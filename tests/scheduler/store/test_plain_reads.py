@@ -8,7 +8,6 @@ from django.contrib.sessions.models import Session
 from django.utils import timezone
 
 from scheduler import services
-from scheduler.compat.permissions import has_permission, load_granted_permissions
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.accounts.access import IMPORT, REPLACE, WRITE, may_create, may_delete, may_write
@@ -38,9 +37,8 @@ def test_permissions_are_those_of_the_configured_backend(settings, flags, backen
         holder.groups.add(group)
         holder.user_permissions.add(Permission.objects.get(codename=f"{own}_cluster"))
     asked = WRITE, IMPORT, REPLACE
-    assert [has_permission(user, name) for name in asked] == list(map(user.has_perm, asked)) == expected
+    assert list(map(user.has_perm, asked)) == expected
     assert [may_write(user), may_create(user), may_delete(user)] == expected
-    assert load_granted_permissions(user.pk) == {WRITE, IMPORT}
 
 
 def test_permissions_follow_has_perm_and_its_cache(monkeypatch):

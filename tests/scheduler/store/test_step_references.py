@@ -7,9 +7,9 @@ from io import StringIO
 
 import msgspec
 import pytest
-from dashboard.compat.timeline_marks import list_marks
 from django.db.migrations.loader import MigrationLoader
 
+from dashboard.clusters.presenters.timeline import describe_action
 from scheduler import services, store
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster, Event
@@ -69,7 +69,7 @@ def test_each_step_is_stored_once_and_read_as_it_was_written(cluster, written):
     assert plans.count('"action": "add", "kind": "Pod"') == 6
     stored = list(store.events_between(cluster.pk, cluster.seq, read_head(cluster)))
     assert msgspec.json.encode(stored) == msgspec.json.encode(written)
-    titles = [mark["title"] for mark in list_marks(cluster.pk, read_head(cluster))]
+    titles = [describe_action(row) for row in Event.objects.filter(kind="ScenarioLoaded")]
     assert (titles.count("Scenario trace planned: 3 steps"), titles.count("4 later edits planned")) == (8, 1)
 
 
