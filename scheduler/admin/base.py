@@ -34,7 +34,6 @@ from scheduler.models.objects import ObjectModel
 from scheduler.models.protection import refuse_dangling_keys
 from scheduler.services import objects_delete
 from scheduler.services.accounts.access import may_view_sensitive
-from scheduler.services.clients.write_warnings import describe_api_refusal
 from scheduler.services.edits.history import edit_undo, versions
 from scheduler.services.resources.dependents import count_by_kind, find_dependents
 from scheduler.services.resources.objects import ObjectModified, save_objects
@@ -180,11 +179,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         obj.cluster, batch = form.chosen_cluster, form.batch
         obj.warnings = list(form.paste.warnings)
         if not change or form.result != form.stored:
-            if refusal := describe_api_refusal(obj.cluster_id, batch.manifests, batch.stored):
-                obj.warnings.append(f"Saved, but {refusal}")
-            committed = save_objects(
-                obj.cluster_id, batch.manifests, batch.stored, actor_of(request), prepared=batch.is_checked
-            )
+            committed = save_objects(obj.cluster_id, batch.manifests, batch.stored, actor_of(request))
             record_commit(request, obj.cluster_id, committed)
         for warning in obj.warnings:
             messages.warning(request, warning)
