@@ -29,11 +29,10 @@ from dashboard.kube.unmasking import unmask
 from dashboard.kube.versions import Stage, read_version
 from dashboard.kube.write_options import DeleteOptions
 from scheduler.engine.clock import format_second
-from scheduler.engine.controllers.names import MAX_PREFIX_LENGTH
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
-from scheduler.engine.values.suffixes import SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix
+from scheduler.engine.values.suffixes import MAX_PREFIX_LENGTH, SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix
 from scheduler.manifests.admit import InvalidObject
 from scheduler.services.clients.api_requests import ObjectExists, ObjectMissing
 from scheduler.services.clients.unlogged import append_write, check_room, lock_cluster, select_leases

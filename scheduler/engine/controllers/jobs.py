@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from scheduler.engine.clock import LATEST_US, format_second
 from scheduler.engine.controllers.creation import make_pod, record_event, spec_of
 from scheduler.engine.controllers.job_cleanup import clean_up_job, follow_job_end
-from scheduler.engine.controllers.names import MAX_PREFIX_LENGTH, generate_name
+from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.sets import build_pod_creator
 from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_status
@@ -41,6 +41,7 @@ from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import has_cut_off_pod
 from scheduler.engine.values.endings import read_job_ending
+from scheduler.engine.values.suffixes import MAX_PREFIX_LENGTH
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.indexes import INDEX_LABEL
 from scheduler.engine.workloads.job import plan_job

@@ -13,10 +13,8 @@ from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.draw import draw, hash_key
-from scheduler.engine.values.suffixes import SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix, split_suffix
+from scheduler.engine.values.suffixes import MAX_PREFIX_LENGTH, SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix, split_suffix
 from scheduler.engine.workloads.daemon_template import get_target_node
-
-MAX_PREFIX_LENGTH = 58
 
 
 def generate_name(

@@ -2,6 +2,7 @@
 
 _LETTERS = "bcdfghjklmnpqrstvwxz2456789"
 SUFFIX_LENGTH = 5
+MAX_PREFIX_LENGTH = 58  # with the suffix, a generated name fits in a label
 SUFFIX_COUNT: int = len(_LETTERS) ** SUFFIX_LENGTH
 
 
