@@ -38,7 +38,7 @@ def keep_an_old_version(state):
 
 
 def queue_a_bound_pod(state):
-    queued = state.queue.waiting("default/two")
+    queued = state.queue.get_queued("default/two")
     state.queue.put(state.pods["default/bound"], queued.entry, "active")
 
 
@@ -59,12 +59,12 @@ def nominate_a_ghost(state):
 
 
 def gate_without_a_gate(state):
-    queued = state.queue.waiting("default/refused")
+    queued = state.queue.get_queued("default/refused")
     queued.entry = msgspec.structs.replace(queued.entry, gating_plugin="SchedulingGates")
 
 
 def forget_who_refused(state):
-    queued = state.queue.waiting("default/refused")
+    queued = state.queue.get_queued("default/refused")
     queued.entry = msgspec.structs.replace(queued.entry, unschedulable_plugins=("NodeName",))
 
 

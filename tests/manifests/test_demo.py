@@ -84,7 +84,7 @@ def test_pod_that_stays_is_refused_for_the_reason_it_teaches(outcomes, pod, reas
     decision, cycle = outcomes[pod]
     assert decision.outcome == "unschedulable"
     told = Counter()
-    for refusal in cycle.trace.refusals:
+    for refusal in cycle.trace.rejections:
         told[refusal.reason] += refusal.count
     assert reasons.items() <= told.items()
 

@@ -54,7 +54,8 @@ def test_an_owner_keeps_its_look_whoever_comes_later():
     assert looks.on_node(placed(*NAMES[:10])) == before
 
 
-def test_squares_count_pods_by_look_most_first():
+def test_the_owner_of_the_most_pods_comes_first():
     looks = OwnerStyles()
-    assert [count for _, count in looks.squares(placed("x", "y", "x", "z", "x", "y"))] == [3, 2, 1]
-    assert looks.squares([]) == []
+    by_size = [next(iter(looks.on_node(placed(name)))) for name in "xyz"]
+    assert list(looks.on_node(placed("z", "y", "x", "x", "x", "y"))) == by_size
+    assert looks.on_node([]) == {}

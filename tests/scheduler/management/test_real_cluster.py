@@ -45,7 +45,9 @@ def explained(key: str):
         if name == key and any(one.get("message") == message for one in pod["status"].get("conditions", [])):
             break
     others = [one for one in dump().manifests if one["kind"] != "Pod"]
-    (one,) = Explainer(replace(dump(), manifests=[*others, *pods.values()]), key).explain(sample=False)
+    (one,) = Explainer(replace(dump(), manifests=[*others, *pods.values()]), key).explain(
+        sample=False, progress=lambda *_: None
+    )
     return one
 
 

@@ -20,6 +20,7 @@ from scheduler.services import (
     run_start,
     undo,
 )
+from scheduler.services.resources.objects import save_objects
 from tests.scheduler.builders import START_US, a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -142,8 +143,8 @@ def test_a_pod_stays_on_its_node_and_cannot_be_moved():
 
 def test_creating_what_is_there_is_refused():
     cluster = a_cluster()
-    with pytest.raises(Invalid, match="already exists"):
-        objects_apply(cluster.pk, [a_node("node-0")])
+    with pytest.raises(Refused, match="already exists"):
+        save_objects(cluster.pk, [a_node("node-0")], {})
 
 
 def test_changing_or_deleting_what_is_not_there_is_refused():
