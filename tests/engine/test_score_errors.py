@@ -67,7 +67,7 @@ def test_the_other_cells_and_algorithms_go_on():
     raw = cycle.map_all()
     assert raw["Fragile"].tolist() == [7, 0, 7, 0]
     assert raw["CpuPlace"].tolist() == [10, 10, 10, 10]
-    assert set(raw) == {"Fragile", "CpuPlace"}
+    assert set(raw) > {"Fragile", "CpuPlace", "NodeResourcesFit"}
 
 
 def test_the_phases_go_on_to_the_sum_and_say_how_many_failed():
