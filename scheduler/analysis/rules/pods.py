@@ -1,6 +1,7 @@
 """Reads the rules that a pod's spec states, without those that a controller or the API server adds to every pod."""
 
 from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
 from itertools import chain
 from typing import NamedTuple
 
@@ -41,6 +42,9 @@ class Rule(NamedTuple):
     pod_labels: tuple[PodLabel, ...] = ()  # that its selector of pods names
 
 
+INVALID_REQUESTS = Rule(REQUESTS, "invalid requests")
+
+
 def read_pod_rules(pod: Pod) -> list[Rule]:
     """Return the pod's requests, and then what limits it, what it prefers and what it tolerates."""
     neighbours = [*_read_node_affinity(pod), *_read_pod_affinity(pod), *_read_spread(pod)]
@@ -56,7 +60,10 @@ def read_pod_rules(pod: Pod) -> list[Rule]:
 
 
 def _read_requests(pod: Pod) -> Rule:
-    requests = {name: amount for name, amount in pod_requests(pod).items() if amount}
+    try:
+        requests = {name: amount for name, amount in pod_requests(pod).items() if amount}
+    except Invalid:  # only a template can have a malformed quantity
+        return INVALID_REQUESTS
     amounts = [f"{format_resource(name, amount)} {name}" for name, amount in requests.items()]
     return Rule(REQUESTS, ", ".join(amounts) or "no requests", resources=tuple(requests))
 
@@ -150,7 +157,8 @@ def _read_spread(pod: Pod) -> Iterator[Rule]:
 
 def _read_attachments(pod: Pod) -> Iterator[Rule]:
     spec = pod.spec
-    yield from (Rule(REQUIRES, f"feature {name}") for name in list_required_features(PodInfo(pod)))
+    with suppress(Invalid):  # a template with a malformed quantity has no `PodInfo`
+        yield from (Rule(REQUIRES, f"feature {name}") for name in list_required_features(PodInfo(pod)))
     for port in (port for container in spec.containers or () for port in container.ports or ()):
         if number := port.host_port or (spec.host_network and port.container_port):  # a template lacks the default
             yield Rule("host port", f"{number}" if port.protocol in (None, "TCP") else f"{number}/{port.protocol}")

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from scheduler.analysis.rules.pods import Rule
 from scheduler.analysis.workloads import has_current_template
 from scheduler.engine.controllers.deployments import find_template_set
+from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.framework.node_labels import HOSTNAME
 from scheduler.engine.framework.short_labels import name_domain
@@ -29,7 +30,8 @@ def count_spread(
 ) -> dict[str, dict[str, dict[str, int]]]:
     """Return the pods that the rules of `model` count, by whenUnsatisfiable, topology key and domain.
 
-    It is empty if the family's `pods` differ in a label of `matchLabelKeys`, so that each has counts of its own.
+    It is empty if the family's `pods` differ in a label of `matchLabelKeys`, so that each has counts of its own,
+    or if the template is invalid, so that there is no next pod.
     """
     spreads = [rule.spread for rule in rules if rule.spread]
     if not spreads or not has_matching_profile(state, model):
@@ -41,9 +43,12 @@ def count_spread(
         if added.count(added[0]) < len(added):
             return {}
         model = replace(model, metadata=replace(model.metadata, labels={**model.labels, **added[0]}))
-    cycle = state.new_cycle(model)
     actions = dict.fromkeys(spread.when_unsatisfiable for spread in spreads)
-    return {action: count_pods_by_constraint(cycle, action) for action in actions}
+    try:
+        cycle = state.new_cycle(model)
+        return {action: count_pods_by_constraint(cycle, action) for action in actions}
+    except Invalid:
+        return {}
 
 
 def _select_current_pods(state: Simulation, family: Family, pods: Sequence[Pod]) -> Sequence[Pod]:

@@ -12,6 +12,7 @@ from scheduler.analysis.rules.claims import add_claim_status, read_own_claims
 from scheduler.analysis.rules.limit_ranges import add_default_requests, read_request_source
 from scheduler.analysis.rules.pods import (
     CLAIM,
+    INVALID_REQUESTS,
     KIND,
     REQUESTS,
     REQUIRES,
@@ -26,6 +27,7 @@ from scheduler.analysis.rules.spread import count_spread, describe_spread
 from scheduler.analysis.rules.strategies import read_strategy
 from scheduler.engine.admission.new_pods import LIMIT_RANGER
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, format_resource
 from scheduler.engine.framework.short_labels import abbreviate_key
 from scheduler.engine.objects import (
@@ -202,8 +204,11 @@ def _keep_shared_rules(rules: list[Rule], variants: list[Pod]) -> list[Rule]:
 
 def _read_template_requests(model: Pod, ranges: list[KubernetesObject], _: Family) -> list[Rule]:
     """Return the requests that admission would give the first pod of a template, and their source."""
-    pod = add_default_requests(model, cast(list[LimitRange], ranges))
-    return [_read_requests([pod], is_bare=False), *(read_request_source([pod]) if ranges else ())]
+    try:
+        pod = add_default_requests(model, cast(list[LimitRange], ranges))
+        return [_read_requests([pod], is_bare=False), *(read_request_source([pod]) if ranges else ())]
+    except Invalid:
+        return [INVALID_REQUESTS]
 
 
 def _decode_united(owner: KubernetesObject | None) -> uniteddeployment.UnitedDeployment | None:
