@@ -14,6 +14,8 @@ from django.utils.safestring import SafeString, mark_safe
 from dashboard.common import formatting as text
 from dashboard.common.links import get_object_url
 from dashboard.common.navigation import Navigation, build_navigation
+from scheduler import store
+from scheduler.analysis.object_errors import describe_object_errors
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.placement import format_signed as in_points
 from scheduler.engine.formatting import format_name, format_resource
@@ -107,6 +109,13 @@ def pod_link(cluster: Cluster, key: str) -> SafeString:
     """Render a link to the page of the pod `key` (namespace/name), without checking that the pod exists."""
     namespace, _, name = key.partition("/")
     return format_html('<a href="{}">{}</a>', reverse("pod", args=(cluster.name, namespace, name)), key)
+
+
+@register.inclusion_tag("common/_object_errors.html")
+def object_errors(cluster: Cluster, kind: str, namespace: str, name: str) -> dict[str, str]:
+    """Render why Kubernetes would refuse the object, at the event that `cluster` is shown at."""
+    with store.reading(cluster.pk, cluster.seq) as state:
+        return {"text": describe_object_errors(state, (kind, namespace, name))}
 
 
 @register.inclusion_tag("common/_pool_links.html")

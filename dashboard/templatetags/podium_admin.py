@@ -11,11 +11,14 @@ from django.forms import BaseForm
 from django.http import QueryDict
 from django.urls import reverse
 
+from dashboard.access import mask_for_request
 from dashboard.clusters.presenters.recent_actions import RecentAction, list_recent_actions
 from scheduler.admin import origin as origins
 from scheduler.admin.drawer import build_object_id
 from scheduler.admin.summaries import summarize_fields
+from scheduler.analysis.object_errors import describe_errors, list_object_errors
 from scheduler.engine.formatting import capitalize
+from scheduler.engine.objects import copy_without_nulls, decode
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
 from scheduler.services.accounts.access import may_create, may_use_admin, may_write
 from scheduler.services.accounts.restrictions import Reader, may_use_name
@@ -151,3 +154,10 @@ def accounts(entries: Iterable[Any], limit: int, user: Reader = None) -> list[An
 def invalid_field_labels(form: BaseForm) -> str:
     """Return the comma-separated labels of the form's visible fields that have errors."""
     return ", ".join(str(field.label) for field in form.visible_fields() if field.errors)
+
+
+@register.simple_tag(takes_context=True)
+def describe_row_errors(context: Any, row: KubeObject | Node | Pod | UnitedDeployment) -> str:
+    """Return why Kubernetes would refuse the stored object of a form, with markup, or ""."""
+    kind, manifest = row.object_key[0], mask_for_request(context["request"], row.manifest)
+    return describe_errors(list_object_errors(kind, decode(kind, copy_without_nulls(manifest)), manifest))

@@ -77,6 +77,7 @@ class Trait(Flag):
     NO_PRIORITY = auto()  # a simulated replacement would get a priority that a real one does not
     PREVENTION = auto()  # its advice is about a repeat, and does not schedule the pod
     ADD_ON = auto()  # nodes wait for an add-on, as a new or restarted one would too
+    REFUSAL = auto()  # it quotes the error with which a controller's write fails
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,7 +215,7 @@ _NODES = (
 )
 _WORKLOADS = (
     CauseType("refused", "The API server refuses a pod or claim, as for a quota, a policy or a webhook.",
-              trial=Trial.WORKLOADS),
+              trial=Trial.WORKLOADS, traits=Trait.REFUSAL),
     CauseType("name-taken", "Another pod has the name that a replica of a StatefulSet or CloneSet needs."),
     CauseType("paused", "A Deployment lacks pods, and creates no new ReplicaSet while it is paused.",
               trial=Trial.WORKLOADS),
@@ -222,7 +223,7 @@ _WORKLOADS = (
     CauseType("queued", "A Job is suspended for a queue of Kueue, and no Workload in the input says why."),
     CauseType("no-controller", "No controller has acted on a workload, or on the latest change to it."),
     CauseType("reconcile-error", "A workload's controller fails, as when a UnitedDeployment's subsets do not add up.",
-              search=SearchRole.NEVER),
+              search=SearchRole.NEVER, traits=Trait.REFUSAL),
     CauseType("scaled-to-zero", "A workload that another object depends on, such as an add-on, is scaled to zero."),
     CauseType("pods-missing", "A workload lacks pods, or they are not in the input."),
     CauseType("subset-retry", "An adaptive UnitedDeployment withdrew pods, and a subset has room before its next try.",
@@ -273,6 +274,7 @@ _NOTES = (
     CauseType("strict-budget", "A PodDisruptionBudget requires all its pods, so it can never allow an eviction."),
     CauseType("was-preempted", "An Event of the last hour says that a pod, which may be gone, was preempted."),
     CauseType("was-evicted", "An Event of the last hour says that a pod, which may be gone, was evicted."),
+    CauseType("invalid", "Kubernetes would refuse a hand-written object. The first 200 of each kind are checked."),
     CauseType("no-parallelism", "A Job has parallelism 0."),
     CauseType("skips-runs", "A CronJob has skipped a run, because its previous Job was still active."),
 )

@@ -25,6 +25,7 @@ from scheduler.diagnosis.disruptions import list_disruption_reports
 from scheduler.diagnosis.exits import find_crash
 from scheduler.diagnosis.failures import trace_failures
 from scheduler.diagnosis.findings import Audit, Status, Symptom, convert_problem, group_symptoms
+from scheduler.diagnosis.invalid_objects import list_invalid_notes
 from scheduler.diagnosis.notes import list_notes
 from scheduler.diagnosis.objects import may_fall_short, trace_object
 from scheduler.diagnosis.pods import Diagnosis, Outcome
@@ -77,7 +78,8 @@ def audit_cluster(
     if with_notes:
         blamed = {symptom.cause.subject for symptom in symptoms if symptom.cause.has(Trait.ADD_ON)}
         notes = (note for note in list_notes(evidence) if not (note.subject in blamed and note.has(Trait.PLACEMENT)))
-        symptoms += [Symptom(note.subject, note) for note in notes]
+        refused = {symptom.subject for symptom in symptoms if symptom.is_own_refusal}
+        symptoms += [Symptom(note.subject, note) for note in (*list_invalid_notes(evidence.state, refused), *notes)]
     problems = sorted([*problems, *_list_other_rows(problems, symptoms)], key=rank_problem)
     short = _find_short_workloads(evidence, symptoms, expanded)
     if namespace:

@@ -105,6 +105,11 @@ class Symptom:
         return not self.affected and not self.cause.allows_search and self.cause.has(Trait.CONFLICT)
 
     @property
+    def is_own_refusal(self) -> bool:
+        """Whether the API server refuses the workload or its pods, and no other object is to blame."""
+        return self.cause.has(Trait.REFUSAL) and self.cause.subject == self.subject
+
+    @property
     def is_unapplied(self) -> bool:
         """Whether the workload is only a manifest so far, and so has no replicas to lose."""
         return self.problem is not None and self.problem.is_unapplied

@@ -21,6 +21,7 @@ class WorkloadCause(NamedTuple):
 
     text: str
     reason: str  # shorter, so that workloads can share it
+    is_refusal: bool = False  # whether it quotes the error of the workload's own spec
 
 
 def index_causes(audit: Audit, state: SimulationState, *, has_ended: bool) -> dict[ObjectKey, WorkloadCause]:
@@ -71,7 +72,8 @@ def _join_causes(found: list[tuple[Finding, Symptom]]) -> WorkloadCause:
         texts = [_format_affected_prefix(symptom) + text for (_, symptom), text in zip(shown, texts, strict=True)]
     rest = f"Problems has {count(omitted, 'more cause')}." if omitted else ""
     reasons = dict.fromkeys(_abridge_cause(finding, symptom) for finding, symptom in shown)
-    return WorkloadCause(join_sentences(*texts, rest), join_sentences(*reasons))
+    is_refusal = any(symptom.is_own_refusal for _, symptom in shown)
+    return WorkloadCause(join_sentences(*texts, rest), join_sentences(*reasons), is_refusal)
 
 
 def _abridge_cause(finding: Finding, symptom: Symptom) -> str:

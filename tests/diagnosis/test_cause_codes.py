@@ -42,6 +42,7 @@ from tests.diagnosis.objects import (
     merge,
     node,
     pod,
+    unapplied,
     unschedulable,
     waiting,
     workload,
@@ -201,6 +202,7 @@ CLUSTERS = {
     "was-preempted": [N1, assigned("a"), event(assigned(), "Preempted", "Preempted by a pod on node n1")],
     "was-evicted": [N1, assigned("a"), event(assigned(), "Evicted", "Evicted pod: Underutilized", severity="Normal")],
     "nodes-absent": [pod(), event(pod(), "FailedScheduling", "0/3 nodes are available: 3 Insufficient cpu.")],
+    "invalid": [N1, unapplied(workload(replicas=0, pod_spec={"restartPolicy": "Never"}))],
     "no-parallelism": [N1, workload("Job", parallelism=0)],
     "skips-runs": [N1, CRON_JOB, event(CRON_JOB, "JobAlreadyActive", "a Job is running", severity="Normal")],
 }

@@ -23,6 +23,7 @@ from dashboard.common.tries import may_try
 from dashboard.common.views import cluster_or_404, past_view, read_at_seq, show
 from dashboard.load import SHOWN, take_wait
 from scheduler import store
+from scheduler.analysis.object_errors import describe_object_errors
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
@@ -49,12 +50,14 @@ def show_dock(request: HttpRequest, cluster: Cluster) -> HttpResponse:
             if selection.has_nodes
             else present_workload(state, selection.key, owner, cluster.pk)
         )
+        errors = describe_object_errors(state, dock.key) if dock.key and not request.GET.get("hides_answers") else ""
     return show(
         request,
         "board/dock/dock.html",
         "",
         cluster,
         dock=dock,
+        errors=errors,
         **_explain_wait(request, shown, dock),
         **_build_cycle_link(shown, dock),
         selection=selection,

@@ -9,6 +9,8 @@ from dashboard.board.table.remarks import explain_line, explain_refusals
 from dashboard.board.table.schemas import WorkloadTable
 from dashboard.common.run_colours import load_run_colours
 from scheduler import store
+from scheduler.analysis.object_errors import describe_object_errors
+from scheduler.diagnosis.invalid_objects import MAX_CHECKED
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork
 from scheduler.models import Cluster
@@ -53,6 +55,7 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
     may_be_refused = (request.end or cluster.refused_evictions) and not (pair or request.is_running)
     refusal = find_refusal(cluster, seq) if may_be_refused else None
     colours = load_run_colours(cluster.pk, seq)
+    errors = _load_errors(request, lines) if request.is_small else {}
     with reveal_values(), store.reading(cluster.pk, seq) as state:  # no rule has a sensitive value
         facts = TableFacts(
             causes or {},
@@ -64,9 +67,16 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
             has_statuses=request.is_small,
             hides_answers=request.hides_answers,
             colours=colours if request.is_small else colours.of_subsets,
+            errors=errors,
         )
         described = fork(pair.edited.after) if pair else state  # rules and causes must be of one moment
         return present_table(described, lines, facts), is_due and causes is None
+
+
+def _load_errors(request: TableRequest, lines: Sequence[WorkloadLine]) -> dict[ObjectKey, str]:
+    """Return why Kubernetes would refuse each line's object, or "". An error may quote a value, so it is masked."""
+    with store.reading(request.cluster.pk, request.seq) as state:
+        return {line.owner: describe_object_errors(state, line.owner) for line in lines[:MAX_CHECKED]}
 
 
 def _needs_causes(request: TableRequest) -> bool:

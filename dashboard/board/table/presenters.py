@@ -39,6 +39,7 @@ class TableFacts(NamedTuple):
     has_statuses: bool = False  # whether rules say how they stand, which takes a pass over the nodes for each
     hides_answers: bool = False
     colours: RunColours = RunColours()
+    errors: Mapping[ObjectKey, str] = {}  # why Kubernetes would refuse a workload
 
 
 def present_table(state: Simulation, lines: Sequence[WorkloadLine], facts: TableFacts) -> WorkloadTable:
@@ -106,7 +107,8 @@ def _present_line(
     place = Place.WORSE if refusal else Place.TROUBLED if cause.text and line.place is Place.WAITING else line.place
     remark = describe_remark(line, is_forecast=facts.is_forecast)
     block = refusal or ("" if cause.text and after and after.stranded else describe_block(line))  # else said twice
-    remarks = () if facts.hides_answers else (remark, block)
+    error = "" if cause.is_refusal else facts.errors.get(owner, "")
+    remarks = () if facts.hides_answers else (error, remark, block)
     return {
         "key": "/".join(owner),
         "label": labels[owner],

@@ -86,7 +86,9 @@ def explain_line(
     """
     if diagnosed and line.needs_diagnosis:
         is_held = line.after and line.after.is_desired_known and line.after.unreplaced
-        return WorkloadCause(*(join_sentences(text, _HELD if is_held else "") for text in diagnosed))
+        held = _HELD if is_held else ""
+        text, reason = join_sentences(diagnosed.text, held), join_sentences(diagnosed.reason, held)
+        return diagnosed._replace(text=text, reason=reason)
     text = _explain_unlisted(state, line, end)
     return WorkloadCause(text, text)
 
