@@ -22,6 +22,7 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.base import Manifest, Value, get_nested, read_field
 from scheduler.engine.objects.schema import Struct, find_struct
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.engine.validation import validate
 from scheduler.engine.validation.config_data import ConfigData, validate_data
 from scheduler.engine.validation.kruise import KruiseSpec, validate_kruise_spec
@@ -30,6 +31,7 @@ from scheduler.engine.validation.pods import GATED_BINDING
 from scheduler.engine.validation.rbac import BindingFields, RoleFields, validate_binding, validate_role
 from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_value, required, wrong_type
 from scheduler.engine.validation.structs import validate_struct
+from scheduler.engine.validation.structs.decoding import list_parts
 from scheduler.engine.validation.structs.fields import check_name_prefix, nest_errors
 from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values import syntax
@@ -42,6 +44,17 @@ _NAME_RULES = {
 _SELECTING = set(select_kinds(lambda kind: kind.has_template and "selector" in kind.immutable)) - {"Job"}
 _STANDARD_FINALIZERS = ("kubernetes", "orphan", "foregroundDeletion")
 _STRICT_PACKAGES = ("apps", "batch", "core", "storage")  # some of the others take any finalizer or prefix
+_SHARED_FIELDS = ("template", "volumeClaimTemplates")  # OpenKruise's workloads have these as a StatefulSet does
+_WEBHOOK_PATHS = {
+    WorkloadKind.DEPLOYMENT: ("spec.template.",),
+    WorkloadKind.STATEFUL_SET: (
+        "spec.persistentVolumeClaimRetentionPolicy",
+        "spec.podManagementPolicy",
+        "spec.template.spec.activeDeadlineSeconds",
+        "spec.updateStrategy.type",
+    ),
+}
+"""The fields of a UnitedDeployment's template that its webhook checks. Source: kruise 07169cfac."""
 _SPECLESS: dict[str, tuple[type[Value], Callable[[str, Any], Iterator[Invalid]]]] = {
     **dict.fromkeys(("ConfigMap", "Secret"), (ConfigData, validate_data)),
     **dict.fromkeys(("Role", "ClusterRole"), (RoleFields, validate_role)),
@@ -61,6 +74,8 @@ def validate_new_object(kind: str, manifest: Manifest) -> list[Invalid]:
         errors += _validate_specless(kind, manifest)
     elif kind in ("CloneSet", "AdvancedStatefulSet"):
         errors += nest_errors("spec", _validate_kruise(kind, manifest))
+    elif kind == "UnitedDeployment":
+        errors += nest_errors("spec.template", _validate_subset_template(get_nested(manifest, "spec", "template")))
     elif struct := _find_kind_struct(kind, manifest):
         errors += validate_struct(_prepare_object(kind, manifest), struct)
         errors += _validate_other_names(kind, metadata) if struct.package in _STRICT_PACKAGES else ()
@@ -135,9 +150,28 @@ def _validate_kruise(kind: str, manifest: Manifest) -> Iterator[Invalid]:
         yield wrong_type(error)
         return
     yield from validate_kruise_spec(kind, spec, str(manifest.get("apiVersion", "")).rpartition("/")[2])
-    if kind == "CloneSet" and (struct := find_struct("v1", "PodSpec")):
+    if struct := find_struct("v1", "PodSpec"):  # of an Advanced StatefulSet, a cluster refuses only each pod
         pod_spec = get_nested(_add_claim_volumes(manifest), "spec", "template", "spec")
         yield from nest_errors("template.spec", validate_struct(pod_spec, struct))
+
+
+def _validate_subset_template(templates: Manifest) -> Iterator[Invalid]:
+    """Yield what a UnitedDeployment's webhook refuses: a value that Go cannot decode, or one in a checked field."""
+    for kind in WorkloadKind:
+        spec = get_nested(templates, kind.field, "spec")
+        if not spec:
+            continue
+        workload = {"spec": spec if kind.group == "apps" else {name: spec.get(name) for name in _SHARED_FIELDS}}
+        struct = find_struct("apps/v1", "Deployment" if kind is WorkloadKind.DEPLOYMENT else "StatefulSet")
+        assert struct is not None
+        try:
+            list_parts(workload, struct)
+        except Invalid as error:
+            yield error.prefix_path(kind.field)
+            continue
+        if checked := _WEBHOOK_PATHS.get(kind):
+            errors = validate_struct(workload, struct)
+            yield from (error.prefix_path(kind.field) for error in errors if error.path.startswith(checked))
 
 
 def _prepare_object(kind: str, manifest: Manifest) -> Manifest:
