@@ -15,6 +15,8 @@ from scheduler.manifests.paths import list_mappings
 
 Subset = dict[str, Any]
 NUMBERS = ("replicas", "minReplicas", "maxReplicas")
+_LABEL_BREAK = re.compile(r"\s+|,(?=[^,\s=]*=)")
+_LABEL = re.compile(r"([^=!,]+)==?([^=!]+)")
 _FIXED_FIELD = re.compile(r"subsets\[(\d+)\]\.(nodeSelectorTerm|tolerations): .*may not be changed in an update")
 
 
@@ -49,7 +51,7 @@ class SubsetRows(ListRows):
             return made
         others = [one for one in _expressions(before) if not _is_in_expression(one)]
         term = dict(before.get("nodeSelectorTerm") or {})
-        term["matchExpressions"] = [*_written(place, row["nodes"]), *others]
+        term["matchExpressions"] = [*_parse_node_labels(place, row["nodes"]), *others]
         if not term["matchExpressions"]:
             del term["matchExpressions"]
         made.pop("nodeSelectorTerm", None)
@@ -90,11 +92,11 @@ def _is_in_expression(expression: dict[str, Any]) -> bool:
     return expression.get("operator") == "In" and isinstance(expression.get("values"), list)
 
 
-def _written(place: int, text: str) -> list[dict[str, Any]]:
-    made = []
-    for word in text.split():
-        key, equals, values = word.partition("=")
-        if not equals or not key or not values:
-            raise build_row_error(place, f"Row {place + 1}: node labels: expected zone=a or zone=a,b, got “{word}”")
-        made.append({"key": key, "operator": "In", "values": values.split(",")})
-    return made
+def _parse_node_labels(place: int, text: str) -> list[dict[str, Any]]:
+    """Return an `In` expression for each label. After a comma, `key=` begins a label, and a word is another value."""
+    expressions = []
+    for label in filter(None, _LABEL_BREAK.split(re.sub(r"\s*([,=])\s*", r"\1", text))):
+        if not (parts := _LABEL.fullmatch(label)):
+            raise build_row_error(place, f"Row {place + 1}: node labels: expected zone=a or zone=a,b, got “{label}”")
+        expressions.append({"key": parts[1], "operator": "In", "values": parts[2].split(",")})
+    return expressions

@@ -8,7 +8,7 @@ const MAX_OPTIONS = 50;
 /** The key whose value is being typed, in each syntax. @type {Record<string, RegExp>} */
 const OPEN_KEYS = {
   selector: /([^\s,=!()]+)(?:\s*[=!]?=\s*|\s+(?:not)?in\s*\([^)]*)$/,
-  subset: /([^\s=]+)=\S*$/,
+  subset: /([^\s,=]+)=[^\s=]*$/,
 };
 
 /**
