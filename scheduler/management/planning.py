@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 import msgspec
 
+from scheduler.engine.admission.subsets import list_workload_errors
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ControllerRevision, key_of, kind_of
@@ -88,7 +89,7 @@ def plan(manifests: list[Manifest], replicas: int | None = None) -> Iterator[Pla
             claims = claim_from_manifests(ud, given, manifests)
             revisions = _read_revisions(given, manifests)
             found = observe_subsets(ud, claims, lambda one: read_subset_from_manifests(one, manifests), revisions, now)
-            yield Planned(ud, errors, reconcile(ud, found))
+            yield Planned(ud, errors, reconcile(ud, found, judge=list_workload_errors))
 
 
 def _read_revisions(owner: Manifest, manifests: list[Manifest]) -> tuple[Revision, ...]:

@@ -102,7 +102,7 @@ def test_openyurt_is_named(capsys, tmp_path, command, others):
 def test_a_strategy_that_openkruise_refuses_fails(rolling):
     result = release({"image": "app:2"}, **rolling)
     assert result.verdict == "fails"
-    assert result.workloads[0].cause.startswith("OpenKruise refuses the workload of subset a: spec.updateStrategy")
+    assert result.workloads[0].cause.startswith("The workload of subset a cannot be updated: spec.updateStrategy")
 
 
 @pytest.mark.parametrize(

@@ -54,7 +54,7 @@ def _build_row(
     subsets = [(name, one["ready"]) for name, one in counts.items()]
     styles = colours.get_palette(key)(names)
     sums = {what: sum(one[what] for one in counts.values()) for what in ("pods", "updated", "ready")}
-    summary, is_stuck = summarize_workload(simulation, key), find_reconcile_error(simulation, key) is not None
+    summary, error = summarize_workload(simulation, key), find_reconcile_error(simulation, key)
     return {
         "namespace": namespace,
         "name": ud.name,
@@ -63,13 +63,13 @@ def _build_row(
         **sums,
         "wanted": summary.desired if ud.spec.replicas is None else ud.spec.replicas,
         "is_short": summary.health.is_short,
-        "is_stuck": is_stuck,
+        "is_stuck": error is not None,
         "age": "<unknown>" if created is None else render_age(now_us, created),
         "parts": _build_segments(subsets, ud.spec.replicas or 0, styles),
         "named": _build_legend(subsets, styles),
         "unnamed": max(len(subsets) - NAMED, 0),
         "subsets": format_counts(dict(subsets)),
-        "fails": _describe_failure(simulation, key, held) or ("cannot be reconciled" if is_stuck else ""),
+        "fails": error.describe() if error else _describe_failure(simulation, key, held),
     }
 
 

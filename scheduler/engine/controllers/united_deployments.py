@@ -7,6 +7,7 @@ from typing import cast
 
 import msgspec
 
+from scheduler.engine.admission.subsets import list_workload_errors
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.adoption import adopt_and_release, compute_ownership, write_owner_references
@@ -43,7 +44,6 @@ from scheduler.engine.uniteddeployment.reconcile import ObservedState, Reconcile
 from scheduler.engine.uniteddeployment.revisions import Revision
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.uniteddeployment.templates import has_same_settings
-from scheduler.engine.validation import validate
 
 FAIL_ANNOTATION_PREFIX = "podium.dev/fail-"
 """The prefix of the annotations that list the subsets whose API calls should fail, for simulating errors.
@@ -67,7 +67,7 @@ def reconcile_united_deployment(state: SimulationState, key: ObjectKey, workload
         for reason in ("FailedFindSubsets", "Failed FindSubsets"):  # OpenKruise records both events
             record_event(state, key, "Warning", reason, str(error))
         raise ReconcileFailed(str(error)) from error
-    done = reconcile(ud, found, parse_injected_errors(workload.annotations))
+    done = reconcile(ud, found, parse_injected_errors(workload.annotations), list_workload_errors)
     _apply_result(state, key, ud, done)
     if done.error:
         raise ReconcileFailed(done.error)
@@ -85,7 +85,7 @@ def preview_reconcile(
     ud = united.decode(msgspec.to_builtins(workload))
     owners = owners_of(state, key[1])
     found = _observe(state, key, ud, compute_ownership(state, key, ud, owners), owners, at_us)
-    return ud, reconcile(ud, found, parse_injected_errors(workload.annotations))
+    return ud, reconcile(ud, found, parse_injected_errors(workload.annotations), list_workload_errors)
 
 
 def existing_subsets(state: SimulationState, key: ObjectKey, owners: Owners) -> tuple[ExistingSubset, ...]:
@@ -223,9 +223,9 @@ def _delete_workloads(state: SimulationState, key: ObjectKey, deletes: Iterable[
 
 
 def _update_workload(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> None:
-    """Validate and write a workload update. As in the API server, an update that changes nothing is skipped.
+    """Write a workload update. As in the API server, an update that changes nothing is skipped.
 
-    Raises if it is invalid or a policy denies it.
+    Raises if a policy denies it.
     """
     metadata = manifest["metadata"]
     key = kind.label, metadata.get("namespace") or "default", metadata["name"]
@@ -235,8 +235,6 @@ def _update_workload(state: SimulationState, kind: WorkloadKind, manifest: Manif
     new = cast(Workload, decode(kind.label, manifest))
     is_changed = old.metadata != new.metadata or old.pod_template != new.pod_template
     if is_changed or not has_same_settings(kind.label, spec_of(old), spec_of(new)):
-        if errors := validate(kind.label, manifest):
-            raise errors[0]
         check_update(state, kind.label, manifest, is_partial=True)
         update(state, UpdateObject(kind.label, manifest))
         record_running_revision(state, key, old)

@@ -29,7 +29,11 @@ class Create(msgspec.Struct, frozen=True):
     partition: int
     batch: int
     manifest: dict[str, Any]
-    failed: bool = False
+    error: str = ""
+
+    @property
+    def failed(self) -> bool:
+        return bool(self.error)
 
 
 class Update(msgspec.Struct, frozen=True):
@@ -45,7 +49,11 @@ class Update(msgspec.Struct, frozen=True):
     batch: int
     reason: str
     manifest: dict[str, Any]
-    failed: bool = False
+    error: str = ""
+
+    @property
+    def failed(self) -> bool:
+        return bool(self.error)
 
 
 class Delete(msgspec.Struct, frozen=True):

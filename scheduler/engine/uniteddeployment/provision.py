@@ -60,11 +60,12 @@ class Provision:
             manifest = render_subset(
                 task.ud, task.kind, chosen, revision=task.revision, replicas=replicas, partition=partition
             )
+            task.check_workload(manifest)
         except ControllerCrash:
             raise
         except Invalid as invalid:
             error = str(invalid)
-        self.creates.append(Create(subset, replicas, partition, batch, manifest, bool(error)))
+        self.creates.append(Create(subset, replicas, partition, batch, manifest, error))
         if error and not self.errors:
             self.errors.append(f"fail to create Subset ({task.kind.label}) {subset}: {error}")
         return not error

@@ -40,7 +40,7 @@ from scheduler.engine.uniteddeployment.allocation import Allocation, AllocationE
 from scheduler.engine.uniteddeployment.allocators import allocate
 from scheduler.engine.uniteddeployment.crash import ControllerCrash
 from scheduler.engine.uniteddeployment.partitions import next_partitions
-from scheduler.engine.uniteddeployment.plan import ReconcilePlan
+from scheduler.engine.uniteddeployment.plan import Judge, ReconcilePlan
 from scheduler.engine.uniteddeployment.provision import Provision
 from scheduler.engine.uniteddeployment.revisions import Revision, Revisions, selector_of, sync_revisions
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
@@ -81,25 +81,26 @@ class ReconcileResult(msgspec.Struct, kw_only=True):
 
 
 def reconcile(
-    ud: UnitedDeployment, found: ObservedState, faults: InjectedErrors = NO_INJECTED_ERRORS
+    ud: UnitedDeployment, found: ObservedState, faults: InjectedErrors = NO_INJECTED_ERRORS, judge: Judge | None = None
 ) -> ReconcileResult:
     """Compute the actions and new status of one UnitedDeployment reconcile, without changing anything.
 
+    Without a `judge`, every workload is accepted, as by the fake client of OpenKruise's tests.
     Raises Invalid if the real controller would crash, if there is no template, or if the object is being deleted.
     """
     if ud.metadata.deletion_timestamp is not None:
         raise Invalid("is being deleted, so its controller does nothing", "metadata.deletionTimestamp")
-    return _Reconciler(ud, found, faults).run()
+    return _Reconciler(ud, found, faults, judge).run()
 
 
 class _Reconciler:
     """The working state of one reconcile. Its methods fill in `result`, and write nothing to the cluster."""
 
-    def __init__(self, ud: UnitedDeployment, found: ObservedState, faults: InjectedErrors) -> None:
+    def __init__(self, ud: UnitedDeployment, found: ObservedState, faults: InjectedErrors, judge: Judge | None) -> None:
         kind = ud.workload_kind
         if kind is None:
             raise Invalid("no workload template", "spec.template")
-        self.ud, self.found, self.faults, self.kind = ud, found, faults, kind
+        self.ud, self.found, self.faults, self.judge, self.kind = ud, found, faults, judge, kind
         self.result = ReconcileResult(status=ud.status)
         self.waits: list[int] = []
         self.events: list[Event] = []
@@ -248,7 +249,7 @@ class _Reconciler:
         name = self.revisions.updated.name
         subsets = {one.name: one for one in reversed(self.ud.subsets)}  # the first subset with a name wins
         found = (subsets, self.existing, self.detected)
-        task = ReconcilePlan(self.ud, self.kind, name, *found, replicas, self.partitions, self.faults)
+        task = ReconcilePlan(self.ud, self.kind, name, *found, replicas, self.partitions, self.faults, self.judge)
         others = [one for one in self.found.workloads if one.kind is not self.kind]
         self._claim(*(kind for kind in WorkloadKind if kind is not self.kind))  # other kinds are only listed here
         provision = Provision(task, others, self.found.unlisted)

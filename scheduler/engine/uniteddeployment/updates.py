@@ -58,7 +58,7 @@ class Updates:
             raise
         except Invalid as invalid:
             error = str(invalid)
-        self.updates.append(Update(name, held.workload, replicas, partition, batch, reason, manifest, bool(error)))
+        self.updates.append(Update(name, held.workload, replicas, partition, batch, reason, manifest, error))
         if error:
             text = f"Error updating PodSet ({task.kind.label}) {held.workload} when updating: {error}"
             self.events.append(warning("FailedUpdateSubset", text))
@@ -95,6 +95,8 @@ def _render_update(task: ReconcilePlan, held: ExistingSubset) -> dict[str, Any]:
     is_edited = held.revision != task.revision or held.patch != patch_text(task.subsets[held.name])
     if is_edited and (errors := validate_kruise_update(task.kind.label, existing, manifest)):
         raise errors[0]
+    if is_edited or _has_risky_counts(task, held):
+        task.check_workload(manifest, existing)
     found = task.found.get(held.name)
     if task.ud.reserves and found is not None and found.unschedulable:
         field = "strategy" if task.kind is WorkloadKind.DEPLOYMENT else "updateStrategy"
@@ -103,6 +105,12 @@ def _render_update(task: ReconcilePlan, held: ExistingSubset) -> dict[str, Any]:
         strategy["rollingUpdate"] = {**(strategy.get("rollingUpdate") or {}), "maxUnavailable": max_unavailable}
         manifest["spec"][field] = strategy
     return manifest
+
+
+def _has_risky_counts(task: ReconcilePlan, held: ExistingSubset) -> bool:
+    """Return whether new counts alone can get a workload refused. Scaling between positive numbers cannot."""
+    has_new_partition = held.partition != task.next_partitions[held.name] and task.kind is not WorkloadKind.DEPLOYMENT
+    return has_new_partition or held.spec_replicas == 0 or task.next_replicas[held.name] < 0
 
 
 def _is_stuck(pod: OwnedPod, partition: int, revision: str) -> bool:

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from scheduler.analysis.blockers import trace_rollout
 from scheduler.analysis.caveats import Caveat, format_title
+from scheduler.analysis.reconcile_errors import find_reconcile_error
 from scheduler.analysis.rescaling import find_rescalings
 from scheduler.analysis.subsets import describe_partitions, list_abandoned_claims
 from scheduler.analysis.workload_changes import list_waiting
@@ -11,21 +12,14 @@ from scheduler.analysis.workloads import (
     summarize_workload,
 )
 from scheduler.engine.controllers.creation import spec_of
-from scheduler.engine.controllers.united_deployments import preview_reconcile
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import list_some, strip_markup
+from scheduler.engine.formatting import capitalize, list_some, strip_markup
 from scheduler.engine.objects import (
     ObjectKey,
-    UnitedDeployment,
     Workload,
 )
-from scheduler.engine.objects.uniteddeployment import ALPHA_API_VERSION, get_subset_name
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.uniteddeployment.defaulting import get_nested
-from scheduler.engine.validation.creation import validate_new_object
-from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.what_if.assessment import Assessment, choose_pending, describe_shortfall, find_creation_obstacle
 from scheduler.what_if.question import Release
@@ -46,7 +40,7 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
     for key, failure in () if assessment.run.is_exhausted else explain_stale_pods(state, summaries.values()):
         assessment.causes.setdefault(key, failure)
     for key, summary in summaries.items():
-        if refusal := _explain_refused_update(state, key) or _explain_invalid_subset(assessment, key):
+        if refusal := _explain_refused_subset(state, key):
             assessment.failures[key] = refusal
         yield from judge_lifecycle_hooks(assessment, key, summary)
         partitions = strip_markup(describe_partitions(state, key))
@@ -91,41 +85,10 @@ def explain_self_blocking(assessment: Assessment, result: Result) -> None:
                 one.extend_cause(strip_markup(cause.text))
 
 
-def _explain_refused_update(state: SimulationState, key: ObjectKey) -> Failure | None:
-    """Return why a UnitedDeployment cannot pass the change on to a subset's workload."""
-    united = state.cluster.get(*key)
-    if not isinstance(united, UnitedDeployment) or key not in state.work.failures:
-        return None
-    try:
-        _, result = preview_reconcile(state, key, united)
-    except Invalid:
-        return None
-    subset = next((update.subset for update in result.updates if update.failed), "")
-    return Failure.quote(f"The workload of subset {subset} cannot be updated", result.error) if subset else None
-
-
-def _explain_invalid_subset(assessment: Assessment, key: ObjectKey) -> Failure | None:
-    """Return why OpenKruise accepts a UnitedDeployment but refuses a workload that it writes."""
-    accepted = _find_subset_errors(assessment.run.before, key)
-    for error, subset in _find_subset_errors(assessment.run.after, key).items():
-        if error not in accepted:
-            return Failure.quote(f"OpenKruise refuses the workload of subset {subset}", error)
-    return None
-
-
-def _find_subset_errors(state: SimulationState, key: ObjectKey) -> dict[str, str | None]:
-    if not isinstance(united := state.cluster.get(*key), UnitedDeployment):
-        return {}
-    # While pods are reserved, the controller overrides maxUnavailable, so the template's strategy is judged.
-    strategy = get_nested({"spec": united.spec}, *united.spec_path, "updateStrategy")
-    version = {} if united.api_version == ALPHA_API_VERSION else {"apiVersion": united.api_version}  # it has either
-    errors: dict[str, str | None] = {}
-    for (kind, _, _), workload in summarize_workload(state, key).members.items():
-        if kind in IN_PLACE_KINDS:
-            spec = spec_of(workload) | {"updateStrategy": strategy}
-            for error in validate_new_object(kind, {**version, "spec": spec}):
-                errors.setdefault(str(error), get_subset_name(workload))
-    return errors
+def _explain_refused_subset(state: SimulationState, key: ObjectKey) -> Failure | None:
+    """Return why a UnitedDeployment cannot create or update a subset's workload."""
+    error = find_reconcile_error(state, key)
+    return Failure.quote(capitalize(error.clause), error.message.removesuffix(".")) if error and error.subset else None
 
 
 def _explain_hold(key: ObjectKey, workload: Workload, *, is_new: bool, names_partition: bool) -> str:

@@ -584,10 +584,10 @@ def test_the_list_tells_that_workloads_cannot_make_pods(browser):
 def test_the_list_tells_that_a_pass_failed_until_one_ends_well(browser):
     cluster = made(annotations={"podium.dev/fail-create": "b"})
     run(cluster.pk, 5)
-    assert "last reconcile failed" in browser.get("/c/demo/uniteddeployments/").content.decode()
+    assert "subset b cannot be created: injected" in browser.get("/c/demo/uniteddeployments/").content.decode()
     services.objects_apply(cluster.pk, [a_united_deployment(4, ("a", "b"))])
     run(cluster.pk, 5)
-    assert "last reconcile failed" not in browser.get("/c/demo/uniteddeployments/").content.decode()
+    assert "cannot be created" not in browser.get("/c/demo/uniteddeployments/").content.decode()
 
 
 @pytest.mark.slow
