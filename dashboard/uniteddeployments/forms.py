@@ -6,20 +6,21 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from scheduler.engine.admission.subsets import list_subset_errors
+from scheduler.engine.admission.writes import list_change_errors
 from scheduler.engine.controllers.united_deployments import FAIL_ANNOTATION_PREFIX
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import join_words
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
 from scheduler.engine.uniteddeployment.defaulting import apply_defaults
-from scheduler.engine.uniteddeployment.validation import validate
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.manifests.form_wording import locate_fault
+from scheduler.manifests.form_wording import describe_fault, locate_fault
 
 STRATEGIES = ("Fixed", "Adaptive", "Reserve")
 SUBSET_FIELDS = {"replicas": "replicas", "min": "minReplicas", "max": "maxReplicas"}
 FAILURE_OPERATIONS = ("create", "update", "delete")
-LONGEST = 200
+_PARTITION = re.compile(r"spec\.updateStrategy\.manualUpdate\.partitions\[(.+)\]")
 _SUBSET = re.compile(r"spec\.topology\.subsets\[(\d+)\]\.(\w+)")
 
 
@@ -67,13 +68,13 @@ class DesiredSpec:
 
 
 def parse_desired_spec(stored: Manifest, given: Mapping[str, str]) -> DesiredSpec:
-    """Apply the submitted form values in `given` to the stored manifest, and validate the result like the webhook.
+    """Apply the submitted form values in `given` to the stored manifest, and validate the result and its workloads.
 
     Fields that are missing from `given` keep their stored values. Errors are attached to their fields.
     """
     fields = {one.name: one for one in _read_fields(stored)}
     for name, one in fields.items():
-        one.value = str(given.get(name, one.stored)).strip()[:LONGEST]
+        one.value = str(given.get(name, one.stored)).strip()
     made = DesiredSpec(
         fields,
         apply_form_changes(
@@ -81,8 +82,17 @@ def parse_desired_spec(stored: Manifest, given: Mapping[str, str]) -> DesiredSpe
         ),
     )
     if made.is_changed:
-        attach_errors(made, validate(made.manifest))
+        attach_errors(made, _list_errors(stored, made))
     return made
+
+
+def _list_errors(stored: Manifest, desired: DesiredSpec) -> list[Invalid]:
+    """Return the errors of the write, or else those of the subsets' workloads, which a mere scaling does not render."""
+    errors = list_change_errors("UnitedDeployment", stored, desired.manifest)
+    changed = {one.name.partition(".")[0] for one in desired.fields.values() if one.is_changed}
+    if errors or changed.isdisjoint(("image", "partition")):
+        return errors
+    return list_subset_errors(desired.manifest, stored)
 
 
 def build_error_recorder(fields: Mapping[str, Field]) -> Callable[[str, str], None]:
@@ -98,7 +108,9 @@ def attach_errors(made: DesiredSpec, faults: Iterable[Invalid]) -> None:
     for error in faults:
         name = _find_form_field(error.path, made.manifest)
         if name in made.fields:
-            made.fields[name].error = made.fields[name].error or locate_fault(error)
+            is_whole_value = name.partition(".")[0] in ("image", "partition")
+            text = describe_fault(error) if is_whole_value else locate_fault(error)
+            made.fields[name].error = made.fields[name].error or text
         elif (text := locate_fault(error)) not in made.faults:
             made.faults.append(text)
 
@@ -106,6 +118,10 @@ def attach_errors(made: DesiredSpec, faults: Iterable[Invalid]) -> None:
 def _find_form_field(path: str, manifest: Manifest) -> str:
     if path in ("spec.replicas", "spec.topology.scheduleStrategy"):
         return {"spec.replicas": "replicas"}.get(path, "strategy")
+    if path.startswith("spec.template.") and path.endswith(".containers[0].image"):
+        return "image"
+    if partition := _PARTITION.fullmatch(path):
+        return f"partition.{partition[1]}"
     found = _SUBSET.match(path)
     if found is None:
         return ""

@@ -2,7 +2,7 @@
 the rest.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from django import forms
@@ -17,6 +17,7 @@ from scheduler.admin.relation_links import Linker
 from scheduler.admin.rows import WAS, Rows
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.subsets import SubsetRows, mark_count_conflict, mark_fixed_field
+from scheduler.engine.admission.subsets import list_subset_errors
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
@@ -29,7 +30,7 @@ from scheduler.manifests.drafts import (
     draft_workload_metadata,
 )
 from scheduler.manifests.paths import found, list_mappings, put
-from scheduler.models import UnitedDeployment
+from scheduler.models import Cluster, UnitedDeployment
 
 _ADAPTIVE = ("spec", "topology", "scheduleStrategy", "adaptive")
 _PARTITIONS = ("spec", "updateStrategy", "manualUpdate", "partitions")
@@ -86,8 +87,8 @@ class UnitedDeploymentForm(PlacementForm):
     )
     subsets = SubsetRows(
         help_text="Subsets are filled in order. Set replicas (3 or 20%), or min and max; rows without either share "
-        "the remainder. Node labels: key=a, or key=a,b for either value. To change the node labels of a saved "
-        "subset, give it a new name. Edit a subset's tolerations, patch and other expressions in the YAML."
+        "the remainder. Node labels: zone=a,os=linux, or zone=a,b for either value. To change the node labels of a "
+        "saved subset, give it a new name. Edit a subset's tolerations, patch and other expressions in the YAML."
     )
     workload = forms.ChoiceField(
         required=False, choices=[(name, name) for name in KINDS], help_text="The workload kind created for each subset."
@@ -121,6 +122,10 @@ class UnitedDeploymentForm(PlacementForm):
             templates = found(manifest, TEMPLATE)
             templates[chosen_kind.field] = templates.pop(self.template.field)
         return manifest
+
+    def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
+        """Return the errors of the write, or else those for which the subsets' workloads would be refused."""
+        return super().list_admission_errors(cluster) or list_subset_errors(self.result, self.stored)
 
     def mark_fault(self, name: str, fault: Invalid) -> str:
         for mark in (mark_count_conflict, mark_fixed_field) if name == "subsets" else ():

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from dashboard.common.previews import check_preview_limits, describe_pending_reason
-from dashboard.uniteddeployments.forms import DesiredSpec, attach_errors, parse_desired_spec
+from dashboard.uniteddeployments.forms import DesiredSpec, parse_desired_spec
 from dashboard.uniteddeployments.presenters import caveats as notes
 from dashboard.uniteddeployments.presenters import plan
 from scheduler.analysis.rollout import RolloutPreview, count_new_pods, simulate_rollout
@@ -18,7 +18,6 @@ from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
-from scheduler.engine.uniteddeployment.validation import validate_update
 from scheduler.models import Cluster
 from scheduler.store.cache import LRUCache
 
@@ -70,8 +69,6 @@ def build_preview(
     With `is_past_pass` and no edits, the simulation is skipped, because the history shows the real result.
     """
     desired = parse_desired_spec(stored, given)
-    if desired.is_changed and not desired.is_wrong:
-        attach_errors(desired, validate_update(stored, desired.manifest))
     manifest = stored if desired.is_wrong else desired.manifest
     try:
         planned = preview_reconcile(simulation, key, decode(KIND, manifest))  # type: ignore[arg-type]

@@ -160,7 +160,7 @@ def test_a_value_that_no_field_accepts_can_be_corrected_in_the_yaml(admin_client
 
 def test_posts_without_a_draft_still_add_complete_objects(admin_client):
     fields = {"cluster": services.cluster_create("c").pk, "name": "old", "namespace": "default", "replicas": 1}
-    fields |= {"containers-name": "main", "subsets-name": "a", "workload": "Deployment"}
+    fields |= {"containers-name": "main", "containers-image": "app:1", "subsets-name": "a", "workload": "Deployment"}
     fields |= {"allocatable-resource": "cpu", "allocatable-amount": "2"}
     for model in (Node, Pod, UnitedDeployment, KubeObject):
         assert admin_client.post(page(model, "add"), fields).status_code == 302
