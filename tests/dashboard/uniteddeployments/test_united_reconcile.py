@@ -107,7 +107,7 @@ def test_each_side_of_a_comparison_is_the_yaml_of_its_value(left, right):
 
 
 @pytest.mark.slow
-def test_folds_open_for_the_query_and_by_their_former_names(browser):
+def test_folds_open_for_the_query(browser):
     made(controllers=False)
 
     def list_open(query):
@@ -115,7 +115,7 @@ def test_folds_open_for_the_query_and_by_their_former_names(browser):
 
     assert list_open({"replicas": "9"}) == []
     assert list_open({"image": "app:2", "phase": "update"}) == ["why"]
-    assert list_open({"phase": "update", "open": "pods,events,manifest"}) == ["history", "manifest"]
+    assert list_open({"phase": "update", "tab": "history"}) == ["history"]
 
 
 def test_the_lesson_pictures_the_reconcile_that_it_explains():
