@@ -74,9 +74,13 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
 
 
 def _load_errors(request: TableRequest, lines: Sequence[WorkloadLine]) -> dict[ObjectKey, str]:
-    """Return why Kubernetes would refuse each line's object, or "". An error may quote a value, so it is masked."""
-    with store.reading(request.cluster.pk, request.seq) as state:
-        return {line.owner: describe_object_errors(state, line.owner) for line in lines[:MAX_CHECKED]}
+    """Return why Kubernetes would refuse the lines' objects. Only if it would is the state masked, which is dear."""
+    with reveal_values(), store.reading(request.cluster.pk, request.seq) as state:
+        invalid = [line.owner for line in lines[:MAX_CHECKED] if describe_object_errors(state, line.owner)]
+    if not invalid:
+        return {}
+    with store.reading(request.cluster.pk, request.seq) as state:  # an error may quote a sensitive value
+        return {owner: describe_object_errors(state, owner) for owner in invalid}
 
 
 def _needs_causes(request: TableRequest) -> bool:
