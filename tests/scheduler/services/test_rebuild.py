@@ -65,7 +65,7 @@ def summary(simulation):
         "pods": {key: (pod.node_name, pod.nominated_node_name) for key, pod in simulation.pods.items()},
         "queue": {queued.key: (queued.place, queued.entry) for queued in simulation.queue},
         "lanes": {
-            name: [q.key for q in simulation.queue.lane(name)] for name in ("active", "backoff", "unschedulable")
+            name: [q.key for q in simulation.queue.list_queue(name)] for name in ("active", "backoff", "unschedulable")
         },
         "messages": simulation.messages,
         "nodes": [info.name for info in simulation.cluster],
