@@ -12,7 +12,7 @@ _INTEGERS = {
     **dict.fromkeys(("int32", "amount"), range(-(2**31), 2**31)),
     "int64": range(-(2**63), 2**63),
 }
-_SET_WHEN_EMPTY = {("ResourceRequirements", "claims")}  # its rule tells an empty list from none
+_SET_WHEN_EMPTY = {("HPAScalingRules", "policies"), ("ResourceRequirements", "claims")}  # an empty list is not none
 _TYPE_NAMES = {
     "": "an object", "amount": "an integer or a string", "bool": "true or false", "int32": "an integer",
     "int64": "an integer", "quantity": "a quantity",

@@ -69,6 +69,30 @@ def _validate_autoscaler(spec: Manifest) -> Iterator[Invalid]:
         yield invalid_value("maxReplicas", most, "must be greater than or equal to `minReplicas` and 1")
     if least == 0 and not any(metric.get("type") in ("Object", "External") for metric in spec.get("metrics", ())):
         yield invalid_value("minReplicas", least, "scaling to zero needs an Object or External metric")
+    target = spec["scaleTargetRef"]
+    version = target.get("apiVersion", "")
+    has_group = "/" in version and not version.startswith("/")
+    if not has_group and version.count("/") < 2 and target.get("kind") != "ReplicationController":
+        yield invalid_value("scaleTargetRef.apiVersion", version, "apiVersion must specify API group")
+
+
+def _check_group_version(version: str) -> Complaints:
+    return [f"unexpected GroupVersion string: {version}"] if version.count("/") > 1 else []
+
+
+def _validate_scaling_rules(rules: Manifest) -> Iterator[Invalid]:
+    if rules.get("policies") == []:  # absent ones get defaults
+        yield required("policies", "must specify at least one Policy")
+
+
+def _validate_object_metric(source: Manifest) -> Iterator[Invalid]:
+    if not source["target"].keys() & {"value", "averageValue"}:
+        yield required("target.averageValue", "must set either a target value or averageValue")
+
+
+def _validate_container_metric(source: Manifest) -> Iterator[Invalid]:
+    if "name" in source:
+        yield from validate_container_resource_name("name", source["name"])
 
 
 def _validate_metric(metric: Manifest) -> Iterator[Invalid]:
@@ -152,14 +176,18 @@ def _validate_runtime_class(runtime: Manifest) -> Iterator[Invalid]:
 _validate_resource_target = partial(_validate_target, ("averageUtilization", "averageValue"))
 RULES = {
     "ContainerResourceMetricSource": Rules(
-        _validate_resource_target, needs="name container", container=check_dns_label
+        _validate_resource_target, _validate_container_metric, needs="name container", container=check_dns_label
     ),
-    "CrossVersionObjectReference": Rules(needs="kind name", kind=check_path_segment, name=check_path_segment),
+    "CrossVersionObjectReference": Rules(
+        needs="kind name", apiVersion=_check_group_version, kind=check_path_segment, name=check_path_segment
+    ),
     "ExternalMetricSource": Rules(partial(_validate_target, ("value", "averageValue"))),
     "HPAScalingPolicy": Rules(
         needs="type value periodSeconds", type=("Percent", "Pods"), value=check_positive, periodSeconds=_PERIOD_SECONDS
     ),
-    "HPAScalingRules": Rules(stabilizationWindowSeconds=_WINDOW_SECONDS, selectPolicy=("Disabled", "Max", "Min")),
+    "HPAScalingRules": Rules(
+        _validate_scaling_rules, stabilizationWindowSeconds=_WINDOW_SECONDS, selectPolicy=("Disabled", "Max", "Min")
+    ),
     "HorizontalPodAutoscalerSpec": Rules(
         _validate_autoscaler, minReplicas=check_not_negative, targetCPUUtilizationPercentage=check_positive
     ),
@@ -175,6 +203,7 @@ RULES = {
         averageUtilization=check_positive,
     ),
     "NodeSpec": Rules(podCIDR=check_cidr, podCIDRs=check_cidr),
+    "ObjectMetricSource": Rules(_validate_object_metric),
     "PodDisruptionBudgetSpec": Rules(
         _validate_budget,
         minAvailable=check_share,
