@@ -1,4 +1,4 @@
-"""Answers a server-side apply, which creates its object or updates it. It never reports a conflict."""
+"""Answers a server-side apply, which creates its object or updates it."""
 
 from collections.abc import Callable
 from typing import Any
@@ -23,11 +23,12 @@ def apply_object(call: Call, address: Address, body: Any) -> tuple[Manifest, int
     call.require_verb("patch", address)
     _check_form(body)
     if address.part == "scale":
-        return writing.update(call, address, "patch", lambda scale: merge_patch(scale, body)), 200
+        statement = build_statement(call, address.part, body)
+        return writing.update(call, address, "patch", lambda scale: merge_patch(scale, body), statement), 200
     manifest = writing.check_body(call, address, merge_patch({"metadata": {"name": address.name}}, body))
     if find_struct(manifest["apiVersion"], manifest["kind"]) and (item := next(find_duplicate_items(manifest), "")):
         raise StatusError(400, f"failed to create typed patch object: duplicate entries for key {item[:200]}")
-    statement = build_statement(call.request.GET["fieldManager"], manifest, is_status=address.part == "status")
+    statement = build_statement(call, address.part, manifest)
     is_unlogged = address.resource.kind in UNLOGGED_KINDS
 
     def update() -> Manifest:

@@ -41,6 +41,21 @@ def refuse_path() -> StatusError:
     return StatusError(404, "the server could not find the requested resource")
 
 
+def refuse_conflicts(paths: dict[str, list[str]]) -> StatusError:
+    """Return the error of a server-side apply. `paths` has the contested fields by their manager's description."""
+    lines: list[str] = []
+    causes: list[dict[str, str]] = []
+    for manager, fields in sorted(paths.items()):
+        lines += [f"conflicts with {manager}:", *(f"- {field}" for field in fields)]
+        cause = {"reason": "FieldManagerConflict", "message": f"conflict with {manager}"}
+        causes += [cause | {"field": field} for field in fields]
+    if len(causes) == 1:
+        summary = f"1 conflict: {causes[0]['message']}: {causes[0]['field']}"
+    else:
+        summary = f"{len(causes)} conflicts: " + "\n".join(lines)
+    return StatusError(409, f"Apply failed with {summary}", causes=causes)
+
+
 def refuse_invalid(kind: str, group: str, name: str, error: Invalid) -> StatusError:
     faults = getattr(error, "faults", (error,))[:_MAX_CAUSES]
     causes = [

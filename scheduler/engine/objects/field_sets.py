@@ -9,6 +9,7 @@ from contextlib import suppress
 from typing import Any, TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.engine.objects.base import Manifest, read_field
 
@@ -33,14 +34,20 @@ _MERGE_KEYS = {
     "hostAliases": "ip",
     "topologySpreadConstraints": "topologyKey",
 }
+METADATA_LISTS = {"ownerReferences": "uid", "finalizers": ""}
+OTHER_LISTS = METADATA_LISTS | {"conditions": "type", "addresses": "type", "secrets": "name", "webhooks": "name"}
+"""The merge keys that `split_value` lacks. That of plain values is ""."""
+_SECOND_KEYS = {"ports": ("protocol", "TCP"), "topologySpreadConstraints": ("whenUnsatisfiable", "")}
+"""What else identifies an item in a server-side apply, with its default."""
 
 
 class Manager(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A client that has set `fields`. `is_apply` means by server-side apply."""
+    """A client that has set `fields`. `is_apply` means by server-side apply. `subresource` is "scale" or ""."""
 
     name: str
     fields: FieldSet
     is_apply: bool = False
+    subresource: str = ""
 
 
 def get_merge_key(field: str, item: Any) -> str:
@@ -70,6 +77,18 @@ def split_applied_value(value: Any, field: str) -> dict[str, Any] | None:
 def get_part_name(key: str) -> str:
     """Return the field name in a `FieldSet` key, or "" for a list item."""
     return key[2:] if key.startswith("f:") else ""
+
+
+def format_item_path(field: str, item: Any) -> str:
+    """Return how the API server names an item of the list `field` in a path, such as `[name="app"]`."""
+    if not isinstance(item, dict):
+        return f"[={msgspec.json.encode(item).decode()}]"
+    key = get_merge_key(field, item) or OTHER_LISTS.get(field, "")
+    identity = {key: item.get(key)}
+    if field in _SECOND_KEYS:
+        second, default = _SECOND_KEYS[field]
+        identity[second] = item.get(second) or default
+    return f"[{','.join(f'{name}={msgspec.json.encode(value).decode()}' for name, value in identity.items())}]"
 
 
 def list_fields(value: Any, field: str = "", split: Splitter = split_value) -> FieldSet:
@@ -102,7 +121,7 @@ def read_managers(manifest: Manifest) -> list[Manager]:
     annotations, managers = read_field(manifest["metadata"].get("annotations"), dict[str, str], {}), []
     with suppress(msgspec.DecodeError, RecursionError):
         managers = msgspec.json.decode(annotations.get(MANAGERS_ANNOTATION, ""), type=list[Manager])
-        managers = [Manager(found.name, _convert_fields(found.fields), found.is_apply) for found in managers]
+        managers = [replace(found, fields=_convert_fields(found.fields)) for found in managers]
     with suppress(msgspec.DecodeError, RecursionError):
         applied = list_fields(msgspec.json.decode(annotations.get(LAST_APPLIED, ""), type=Manifest))
         managers = [*(found for found in managers if found.name != LAST_APPLIED), Manager(LAST_APPLIED, applied)]
@@ -138,7 +157,10 @@ def condense_managed_fields(manifest: Manifest) -> None:
     with suppress(RecursionError):
         managers = [
             Manager(
-                str(entry.get("manager")), _convert_fields(entry.get("fieldsV1")), entry.get("operation") == "Apply"
+                str(entry.get("manager")),
+                _convert_fields(entry.get("fieldsV1")),
+                is_apply=entry.get("operation") == "Apply",
+                subresource="scale" if entry.get("subresource") == "scale" else "",
             )
             for entry in entries
             if entry.get("subresource") != "status"

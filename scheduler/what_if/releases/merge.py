@@ -16,6 +16,7 @@ from scheduler.engine.objects.field_sets import (
     FieldSet,
     Manager,
     Splitter,
+    format_item_path,
     get_merge_key,
     get_part_name,
     join_fields,
@@ -135,22 +136,32 @@ def _join_parts(parts: list[tuple[str, Any]], like: Any) -> Any:
     return [value for _, value in parts] if isinstance(like, list) else {key[2:]: value for key, value in parts}
 
 
-def list_conflicts(live: Any, new: Any, theirs: FieldSet, name: str = "", path: str = "") -> Iterator[tuple[str, bool]]:
+def list_conflicts(
+    live: Any, new: Any, theirs: FieldSet, split: Splitter = split_value, name: str = "", path: str = ""
+) -> Iterator[tuple[str, bool]]:
     """Yield the path of each field of `theirs` to which `new` gives another value, and whether that is certain.
 
-    It is not if `live` lacks the field or its value, because Podium has not kept it.
+    It is not if `live` lacks the field or its value, because Podium has not kept it. The paths have the API server's
+    form and order.
     """
-    present = split_value(live, name) or {}
-    for key, value in (split_value(new, name) or {}).items():
-        if key not in theirs:
-            continue
-        inner = get_part_name(key)
-        where = f"{path}.{inner}" if inner else f"{path}[{key[2:]}]"
-        is_whole = not isinstance(value, dict) or inner in ATOMIC_MAPS
+    present, wanted = split(live, name) or {}, split(new, name) or {}
+    for key in sorted(wanted.keys() & theirs.keys(), key=lambda key: (bool(theirs[key]), key)):
+        inner, old, value = get_part_name(key), present.get(key), wanted[key]
+        where = f"{path}.{inner}" if inner else path + format_item_path(name, value)
         if theirs[key]:
-            yield from list_conflicts(present.get(key), value, theirs[key], inner, where)
-        elif is_whole and not are_equivalent({inner: present.get(key)}, {inner: value}, name):
+            yield from list_conflicts(old, value, theirs[key], split, inner, where)
+        elif _replaces_whole(old, value, inner, split) and not _is_same_value(old, value, inner, name):
             yield where, present.get(key, REDACTED_VALUE) != REDACTED_VALUE
+
+
+def _replaces_whole(old: Any, new: Any, name: str, split: Splitter) -> bool:
+    return name in ATOMIC_MAPS or split(new, name) is None or (bool(old) and split(old, name) is None)
+
+
+def _is_same_value(old: Any, new: Any, name: str, parent: str) -> bool:
+    if name == "status":  # that of a condition, or a key of a ConfigMap, which `are_equivalent` would skip
+        return bool(old == new)
+    return are_equivalent({name: old}, {name: new}, parent)
 
 
 def _carry_injected(text: str, old: Manifest, new: Manifest) -> str:

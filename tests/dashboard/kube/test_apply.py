@@ -10,7 +10,8 @@ from scheduler.engine.objects.field_sets import LAST_APPLIED, MANAGERS_ANNOTATIO
 from scheduler.models import Event
 from scheduler.services.edits.history import edit_undo, versions
 from scheduler.services.resources.objects import manifest_of
-from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, build_deployment, require_success
+from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, KubeClient, build_deployment, require_success
+from tests.dashboard.roles import create_user
 
 WEB, MAP = f"{DEPLOYMENTS}/web", f"{CONFIG_MAPS}/map"
 MAP_KEY = "ConfigMap", "default", "map"
@@ -20,8 +21,16 @@ def send(kube, path, body, query="fieldManager=ours"):
     return kube.send("PATCH", f"{path}?{query}", body, "application/apply-patch+yaml")
 
 
-def apply(kube, path, body, manager="ours"):
-    return require_success(send(kube, path, body, f"fieldManager={manager}"))
+def apply(kube, path, body, manager="ours", force=False):
+    return require_success(send(kube, path, body, f"fieldManager={manager}&force={force}"))
+
+
+def read_conflicts(kube, path, body, manager="ours"):
+    """Return the message of an apply that must conflict, and write nothing."""
+    events = Event.objects.count()
+    status = send(kube, path, body, f"fieldManager={manager}").json()
+    assert (status.get("code"), status.get("reason"), Event.objects.count()) == (409, "Conflict", events)
+    return status["message"]
 
 
 def build_map(keys, **metadata):
@@ -118,9 +127,9 @@ def test_a_custom_kind_has_its_lists_replaced_and_its_maps_merged(kube):
     web["spec"]["template"]["spec"]["nodeSelector"] = {"a": "1"}
     apply(kube, path, merge_patch(web, {"spec": {"minReadySeconds": 5}}))
     other = {"containers": [{"name": "other", "image": "other:1"}], "nodeSelector": {"b": "1"}}
-    apply(kube, path, web | {"spec": {"template": {"spec": other}}}, "theirs")
+    apply(kube, path, web | {"spec": {"template": {"spec": other}}}, "theirs", force=True)
     assert kube.get(path)["spec"]["template"]["spec"] == other | {"nodeSelector": {"a": "1", "b": "1"}}
-    assert "minReadySeconds" not in apply(kube, path, web)["spec"]
+    assert "minReadySeconds" not in apply(kube, path, web, force=True)["spec"]
 
 
 def test_the_record_has_no_values_and_is_not_shown(kube):
@@ -145,7 +154,62 @@ def test_an_earlier_apply_can_be_reverted(kube):
 @pytest.mark.slow
 def test_it_warns_of_more_fields_than_it_can_record(kube):
     assert "will remove none" in send(kube, MAP, build_map(f"key-{number}" for number in range(5000)))["Warning"]
-    assert len(apply(kube, MAP, build_map("a"))["data"]) == 5001
+    assert len(apply(kube, MAP, build_map("") | {"data": {"a": "1", "key-0": "new"}})["data"]) == 5001
+
+
+def test_a_scale_by_another_manager_conflicts_unless_the_apply_is_forced(kube):
+    apply(kube, WEB, build_deployment("web", 2))
+    require_success(kube.patch(f"{WEB}/scale?fieldManager=kubectl", {"spec": {"replicas": 4}}, "merge"))
+    status = send(kube, WEB, build_deployment("web", 2)).json()
+    message = 'conflict with "kubectl" with subresource "scale" using apps/v1'
+    assert status["message"] == f"Apply failed with 1 conflict: {message}: .spec.replicas"
+    cause = {"reason": "FieldManagerConflict", "message": message, "field": ".spec.replicas"}
+    assert status["details"] == {"causes": [cause]}
+    assert apply(kube, WEB, build_deployment("web", 2), force=True)["spec"]["replicas"] == 2
+    scale = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "web"}, "spec": {"replicas": 7}}
+    assert read_conflicts(kube, f"{WEB}/scale", scale, "hpa").endswith('conflict with "ours": .spec.replicas')
+
+
+def test_managers_share_an_equal_value_and_then_neither_can_change_it(kube):
+    def build_web(value):
+        return build_deployment("web", int(value), ports=[{"containerPort": 80, "name": f"p{value}"}])
+
+    apply(kube, WEB, build_web("1"))
+    apply(kube, WEB, build_web("1"), "theirs")
+    assert read_conflicts(kube, WEB, build_web("2")).splitlines() == [
+        'Apply failed with 2 conflicts: conflicts with "theirs":',
+        "- .spec.replicas",
+        '- .spec.template.spec.containers[name="app"].ports[containerPort=80,protocol="TCP"].name',
+    ]
+
+
+def test_kubectl_takes_over_only_the_client_side_values_that_are_unchanged(kube):
+    kube.create(CONFIG_MAPS, build_map("ab", annotations={LAST_APPLIED: json.dumps(build_map("ab"))}))
+    require_success(kube.patch(MAP, {"data": {"b": "patched"}}))
+    changed = build_map("") | {"data": {"a": "new"}}
+    assert read_conflicts(kube, MAP, changed).endswith('"kubectl-client-side-apply" using v1: .data.a')
+    assert read_conflicts(kube, MAP, build_map("ab"), "kubectl").endswith('"before-first-apply" using v1: .data.b')
+    assert apply(kube, MAP, changed, "kubectl")["data"] == {"a": "new", "b": "patched"}
+
+
+def test_helm_does_not_conflict_with_its_client_side_install(kube):
+    kube.create(CONFIG_MAPS, build_map("a", annotations={"meta.helm.sh/release-name": "app"}))
+    assert apply(kube, MAP, build_map("") | {"data": {"a": "new"}}, "helm")["data"] == {"a": "new"}
+
+
+def test_a_field_named_status_can_conflict(kube):
+    apply(kube, MAP, build_map(["status"]), "theirs")
+    assert read_conflicts(kube, MAP, build_map("") | {"data": {"status": "new"}}).endswith(".data.status")
+
+
+def test_a_conflict_tests_no_guess_of_a_masked_value(kube):
+    def build_web(value):
+        return build_deployment("web", env=[{"name": "PASSWORD", "value": value}])
+
+    apply(kube, WEB, build_web("hunter2"), "theirs")
+    masked = KubeClient(create_user("max", "operator"), kube.cluster)
+    assert read_conflicts(masked, WEB, build_web("hunter2")) == read_conflicts(masked, WEB, build_web("wrong"))
+    apply(masked, WEB, build_web("<masked>"))
 
 
 def test_the_body_may_be_yaml(kube):
