@@ -68,9 +68,8 @@ class Part:
 
 @dataclass(frozen=True)
 class Preview:
-    """The preview of draining or deleting a node, computed from the state at event `seq`."""
+    """The preview of draining or deleting a node."""
 
-    seq: int
     sentence: str
     parts: list[Part]
     rehearsed: EvictionPreview
@@ -84,7 +83,7 @@ class Preview:
 
 def drain_preview(simulation: Simulation, cluster_id: int, node: str, *, ignore_budgets: bool) -> Preview:
     result = preview_evictions(simulation, cluster_id, DrainNodes((node,), ignore_budgets, AT_ONCE_IF_READY))
-    preview = _build_preview(simulation.seq, result, f"Draining `{node}` would evict")
+    preview = _build_preview(result, f"Draining `{node}` would evict")
     if with_data := sum(one.loses_local_data for one in result.evictions):
         loss = f"{count(with_data, 'pod')} would lose emptyDir data, so kubectl drain needs `--delete-emptydir-data`."
         return replace(preview, sentence=f"{preview.sentence} {loss}")
@@ -93,10 +92,10 @@ def drain_preview(simulation: Simulation, cluster_id: int, node: str, *, ignore_
 
 def delete_preview(simulation: Simulation, cluster_id: int, node: str) -> Preview:
     result = preview_evictions(simulation, cluster_id, DeleteNodes((node,)))
-    return _build_preview(simulation.seq, result, f"Deleting `{node}` would delete")
+    return _build_preview(result, f"Deleting `{node}` would delete")
 
 
-def _build_preview(seq: int, result: EvictionPreview, beginning: str) -> Preview:
+def _build_preview(result: EvictionPreview, beginning: str) -> Preview:
     def list_pods(fate: str, op: str, icon: str) -> list[Line]:
         return [Line(op, one.pod.key, one.why, icon) for one in result.evictions if one.fate == fate]
 
@@ -138,7 +137,7 @@ def _build_preview(seq: int, result: EvictionPreview, beginning: str) -> Preview
     sentence = "; ".join(clauses) + "."
     if daemons := sum(one.fate == "stays" and one.why == DAEMON for one in result.evictions):
         sentence += f" Ignoring {count(daemons, 'DaemonSet-managed pod')}."
-    return Preview(seq, sentence, [part for part in parts if part.lines], result, len(blocked), result.others)
+    return Preview(sentence, [part for part in parts if part.lines], result, len(blocked), result.others)
 
 
 def _describe_landing(eviction: PodEviction, landing: Landing) -> Line:

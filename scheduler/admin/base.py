@@ -14,6 +14,7 @@ from django.urls import reverse
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
+from scheduler.admin.confirmations import is_confirming, list_object_facts
 from scheduler.admin.drawer import DrawerAdmin, get_past_cluster, is_in_drawer, refuse_past
 from scheduler.admin.fields import is_editable
 from scheduler.admin.history import entries
@@ -142,7 +143,10 @@ class ServiceAdmin(ReturningAdmin):
             response: HttpResponse = view(request, *args, **kwargs)
             return response
         except PodiumError as error:
-            self.message_user(request, str(error), messages.ERROR)
+            if is_confirming(request):  # its one transaction was rolled back, so there is nothing to undo
+                messages.error(request, str(error))
+            else:
+                self.message_user(request, str(error), messages.ERROR)
             return HttpResponseRedirect(request.get_full_path())
 
 
@@ -229,6 +233,9 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         listed = [*map(format_sentence, self.consequences(rows)), *map(str, rows[:LISTED]), *more]
         missing = set() if self.has_delete_permission(request) else {str(self.opts.verbose_name)}
         return listed, {str(self.opts.verbose_name_plural): len(rows)}, missing, []
+
+    def list_deletion_facts(self, request: HttpRequest, rows: list[Any]) -> list[object]:
+        return [list_object_facts(request, rows), self.consequences(rows)]
 
     def consequences(self, rows: list[Any]) -> list[str]:
         """Return sentences that describe the side effects of deleting these objects."""

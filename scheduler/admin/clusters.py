@@ -15,6 +15,13 @@ from django.utils.safestring import SafeString
 
 from scheduler.admin import form_errors
 from scheduler.admin.base import ServiceAdmin, actor_of
+from scheduler.admin.confirmations import (
+    SEEN,
+    digest_facts,
+    explain_description_conflict,
+    hold_clusters,
+    list_cluster_facts,
+)
 from scheduler.admin.fields import YamlField
 from scheduler.admin.filters import ByState
 from scheduler.admin.forms import ModelForm
@@ -76,6 +83,25 @@ class ClusterForm(ModelForm):
         return configuration
 
 
+class _DescriptionForm(ModelForm):
+    seen = forms.CharField(required=False, widget=forms.HiddenInput)
+
+    class Meta:
+        model = Cluster
+        fields = ("description",)
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.initial[SEEN] = digest_facts(self.instance.description)
+
+    def clean_description(self) -> str:
+        entered: str = self.cleaned_data["description"]
+        if notice := explain_description_conflict(self.data.get(SEEN, ""), self.instance.description, entered):
+            self.data = {**dict(self.data.items()), SEEN: self.initial[SEEN]}
+            raise forms.ValidationError(notice)
+        return entered
+
+
 class _NewClusterForm(ClusterForm):
     user: Any = None
 
@@ -112,7 +138,7 @@ class _NewClusterForm(ClusterForm):
 
 @admin.register(Cluster)
 class ClusterAdmin(ServiceAdmin):
-    form = ClusterForm
+    form = _DescriptionForm
     list_display = ("name", "description", "state", "events", "cycles", "created", "board")
     list_filter = (("wanted", ByState),)
     search_fields = ("name", "description")
@@ -124,7 +150,8 @@ class ClusterAdmin(ServiceAdmin):
 
     def get_fields(self, request: HttpRequest, obj: Cluster | None = None) -> Any:
         standing = [name for name in self.standing if name != "why" or (obj and obj.wanted_reason)]
-        return ("description", *standing)
+        is_editable = self.has_change_permission(request, obj)
+        return ("description", *standing, *([SEEN] if is_editable else []))
 
     def get_fieldsets(self, request: HttpRequest, obj: Cluster | None = None) -> Any:
         if obj:
@@ -139,6 +166,13 @@ class ClusterAdmin(ServiceAdmin):
         if obj is None:
             kwargs["form"] = type("NewClusterForm", (_NewClusterForm,), {"user": request.user})
         return super().get_form(request, obj, change, **kwargs)
+
+    def changeform_view(
+        self, request: HttpRequest, object_id: str | None = None, form_url: str = "", extra_context: Any = None
+    ) -> HttpResponse:
+        cluster = self.get_object(request, object_id) if object_id else None
+        with hold_clusters(request, [cluster.pk] if cluster else []):
+            return super().changeform_view(request, object_id, form_url, extra_context)
 
     def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
         return {"name": free_name("my-cluster"), **super().get_changeform_initial_data(request)}
@@ -179,6 +213,9 @@ class ClusterAdmin(ServiceAdmin):
         ]
         missing = set() if self.has_delete_permission(request) else {"cluster"}
         return listed, {"clusters": len(listed)}, missing, []
+
+    def list_deletion_facts(self, request: HttpRequest, rows: list[Cluster]) -> list[object]:
+        return [list_cluster_facts(cluster) for cluster in rows]
 
     def form_context(self, obj: Any, more: dict[str, Any] | None) -> dict[str, Any]:
         context = super().form_context(obj, more)

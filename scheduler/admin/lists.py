@@ -1,16 +1,18 @@
 """The base class of all admin lists: titles, messages, cluster visibility and validation of selected primary keys."""
 
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlencode
 
 from django.contrib import admin, messages
 from django.contrib.admin.helpers import ACTION_CHECKBOX_NAME
 from django.db.models import QuerySet
-from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
+from django.http import HttpRequest, HttpResponse, HttpResponseRedirect, QueryDict
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
 from config.django_versions import build_location_options
+from scheduler.admin.confirmations import OUTDATED, SEEN, digest_facts, hold_clusters, is_confirming, is_outdated
 from scheduler.admin.filters import CLUSTER, VisibleClusters
 from scheduler.admin.message_wording import reword_message
 from scheduler.admin.moments import get_shown_moment
@@ -129,9 +131,57 @@ class ListAdmin(ModelAdmin):
         request.GET = query  # type: ignore[assignment]
 
     def delete_view(self, request: HttpRequest, object_id: str, extra_context: Any = None) -> HttpResponse:
-        title = f"Delete {self.word} {self.get_object(request, object_id)}"
-        response: HttpResponse = super().delete_view(request, object_id, {**(extra_context or {}), "title": title})
+        """Ask whether to delete the object, and ask again if the answer is to a state that has changed."""
+        row = self.get_object(request, object_id)
+        context = {**(extra_context or {}), "title": f"Delete {self.word} {row}"}
+        rows = self.get_queryset(request).filter(pk=row.pk) if row else self.model._default_manager.none()
+        with hold_clusters(request, self._iterate_cluster_ids(rows)):
+            context[SEEN] = self._check_deletion(request, [row] if row and not request.POST else rows)
+            if is_outdated(request, context[SEEN]):
+                request.POST = QueryDict()  # Django deletes on any other
+            response: HttpResponse = super().delete_view(request, object_id, context)
         return response
+
+    def response_action(self, request: HttpRequest, queryset: QuerySet[Any], *args: Any, **kwargs: Any) -> Any:
+        """Run an action while its clusters are held. Django's Delete asks again as `delete_view` does."""
+        is_every_row = request.POST.get("select_across") == "1"
+        rows = queryset.all() if is_every_row else queryset.filter(pk__in=request.POST.getlist(ACTION_CHECKBOX_NAME))
+        with hold_clusters(request, self._iterate_cluster_ids(rows)):
+            if "delete_selected" not in request.POST.getlist("action"):
+                return super().response_action(request, queryset, *args, **kwargs)
+            digest = self._check_deletion(request, rows)
+            if is_outdated(request, digest):
+                fields = request.POST.copy()
+                fields.pop("post", None)
+                request.POST = fields  # type: ignore[assignment]
+            response = super().response_action(request, queryset, *args, **kwargs)
+        if asking := getattr(response, "context_data", None):
+            asking[SEEN] = digest
+        return response
+
+    def _iterate_cluster_ids(self, rows: QuerySet[Any]) -> Iterator[int]:
+        if self.model is Cluster or is_cluster_part(self.model):
+            yield from rows.order_by().values_list("pk" if self.model is Cluster else "cluster", flat=True).distinct()
+
+    def _check_deletion(self, request: HttpRequest, rows: Iterable[Any]) -> str:
+        """Return the digest of a deletion's page, and warn if the request confirms another. It is "" if not needed."""
+        is_unheld = "post" in request.POST and not is_confirming(request)
+        if is_unheld or not self.has_delete_permission(request) or not (rows := sorted(rows, key=lambda row: row.pk)):
+            return ""
+        digest = digest_facts(self.list_deletion_facts(request, rows))
+        if is_outdated(request, digest):
+            messages.warning(request, OUTDATED)
+        return digest
+
+    def list_deletion_facts(self, request: HttpRequest, rows: list[Any]) -> list[object]:
+        """Return what must still be the same when the deletion of these rows is confirmed."""
+        return [[row.pk for row in rows], self.get_deleted_objects(rows, request)[0]]
+
+    def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
+        """Render the form without `maxlength`, at which a browser cuts pasted text. The field refuses it instead."""
+        for field in context["adminform"].form.fields.values():
+            field.widget.attrs.pop("maxlength", None)
+        return super().render_change_form(request, context, *args, **kwargs)
 
     @property
     def word(self) -> str:

@@ -13,7 +13,9 @@ from django.http import HttpRequest, HttpResponse
 from scheduler.admin.action_forms import CopiesForm, DrainForm, LabelForm, TaintForm, UntaintForm
 from scheduler.admin.action_page import SENTENCE, ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin, actor_of
+from scheduler.admin.confirmations import list_eviction_facts
 from scheduler.admin.moments import mark_as_asking
+from scheduler.admin.node_taints import explain_taint_override
 from scheduler.admin.past_tables import read_shown_state
 from scheduler.admin.undoing import record_commit
 from scheduler.engine.commands import AT_ONCE_IF_READY, DeleteNodes, DrainNodes
@@ -71,25 +73,18 @@ class NodeActions(ObjectAdmin):
     def drain(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         if not request.user.has_perm("scheduler.delete_pod"):
             raise Refused("Draining requires permission to delete pods.")
-        page = ActionPage(self, request, rows, f"Drain {count(len(rows), 'node')}")
+        page = ActionPage(self, request, rows, drain_preview, f"Drain {count(len(rows), 'node')}")
         answer = page.answer(DrainForm)
         if answer is None:
-            return page.shown(drain_preview(page.rows), danger=True)
+            return page.shown(danger=True)
         self._each(request, rows, "Started draining", partial(nodes_drain, requeues=False, forces=False, **answer))
         return None
 
     @admin.action(description="Add a taint…", permissions=["change"])
     @mark_as_asking
     def add_taint(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
-        page = ActionPage(self, request, rows, f"Add a taint to {count(len(rows), 'node')}", "Taint")
-        answer = page.answer(TaintForm)
-        if answer is not None:
-            try:
-                self._each(request, rows, "Tainted", partial(taint, taints=answer["taints"]))
-                return None
-            except (Refused, Invalid) as error:
-                page.refuse(error)
-        return page.shown(chosen(page.rows))
+        page = ActionPage(self, request, rows, chosen, f"Add a taint to {count(len(rows), 'node')}", "Taint")
+        return self._edit_nodes(page, rows, TaintForm, "Tainted", _add_taints)
 
     @admin.action(description="Remove taints…", permissions=["change"])
     @mark_as_asking
@@ -99,23 +94,23 @@ class NodeActions(ObjectAdmin):
         if not taints:
             self.show_message(request, "The selected nodes have no taints.")
             return None
-        page = ActionPage(self, request, rows, f"Remove taints from {count(len(rows), 'node')}", "Remove")
+        page = ActionPage(self, request, rows, chosen, f"Remove taints from {count(len(rows), 'node')}", "Remove")
         return self._edit_nodes(page, rows, partial(UntaintForm, taints=taints), "Untainted", _remove_taints)
 
     @admin.action(description="Change labels…", permissions=["change"])
     @mark_as_asking
     def change_labels(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         keys = {key for manifest in rows.values_list("manifest", flat=True) for key in _get_labels(manifest)}
-        page = ActionPage(self, request, rows, f"Change the labels of {count(len(rows), 'node')}", "Change")
+        page = ActionPage(self, request, rows, chosen, f"Change the labels of {count(len(rows), 'node')}", "Change")
         return self._edit_nodes(page, rows, partial(LabelForm, keys=keys), "Relabelled", _change_labels)
 
     @admin.action(description="Clone…", permissions=["add"])
     @mark_as_asking
     def clone(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
-        page = ActionPage(self, request, rows, f"Clone {count(len(rows), 'node')}", "Clone")
+        page = ActionPage(self, request, rows, _preview_clones, f"Clone {count(len(rows), 'node')}", "Clone")
         answer = page.answer(CopiesForm)
         if answer is None:
-            return page.shown(chosen(page.rows, _CLONES))
+            return page.shown()
         for node in page.rows:
             made = node_clone(node.cluster_id, node.name, answer["copies"], actor_of(request))
             record_commit(request, node.cluster_id, made)
@@ -128,14 +123,19 @@ class NodeActions(ObjectAdmin):
         """Ask for the arguments of `change`, and then edit the nodes whose manifests it changes."""
         answer = page.answer(form)
         if answer is None:
-            return page.shown(chosen(page.rows))
+            return page.shown()
         edit = partial(change, **answer)
-        changed = [pk for pk, manifest in rows.values_list("pk", "manifest") if edit(manifest) != manifest]
+        changed = [node for node in page.rows if edit(node.manifest) != node.manifest]
+        if "taints" in answer and (refusal := _find_taint_override(changed, edit)):
+            page.form.add_error("taints", refusal)
+            return page.shown()
         try:
-            self._each(page.request, rows.filter(pk__in=changed), done, partial(_change_nodes, edit))
+            self._each(
+                page.request, rows.filter(pk__in=[node.pk for node in changed]), done, partial(_change_nodes, edit)
+            )
         except (Refused, Invalid) as error:
             page.refuse(error)
-            return page.shown(chosen(page.rows))
+            return page.shown()
         return None
 
     def _each(self, request: HttpRequest, rows: Rows, done: str, act: Callable[..., Committed]) -> None:
@@ -148,16 +148,23 @@ class NodeActions(ObjectAdmin):
         self.show_message(request, f"{done} {count(many, 'node')}." if many else f"{done} 0 nodes: no change needed.")
 
 
-def taint(cluster_id: int, names: list[str], actor: str, taints: list[dict[str, Any]]) -> Committed:
-    """Add taints to nodes, replacing any with the same key and effect, like `kubectl taint --overwrite`."""
-    new = {(one.get("key"), one.get("effect")) for one in taints}
+def _add_taints(manifest: Manifest, taints: list[Manifest]) -> Manifest:
+    """Add taints to a node, replacing any with the same key and effect, like `kubectl taint --overwrite`."""
+    present = _list_taints(manifest)
+    if set(map(_format_taint, taints)) <= set(map(_format_taint, present)):
+        return manifest
+    new = {(entry.get("key"), entry.get("effect")) for entry in taints}
+    remaining = [entry for entry in present if (entry.get("key"), entry.get("effect")) not in new]
+    return merge_patch(manifest, {"spec": {"taints": [*remaining, *taints]}})
 
-    def edit(manifest: dict[str, Any]) -> dict[str, Any]:
-        spec = manifest.get("spec") or {}
-        remaining = [one for one in spec.get("taints") or () if (one.get("key"), one.get("effect")) not in new]
-        return {**manifest, "spec": {**spec, "taints": [*remaining, *taints]}}
 
-    return _change_nodes(edit, cluster_id, names, actor)
+def _find_taint_override(nodes: list[Node], edit: Callable[[Manifest], Manifest]) -> str:
+    """Return why the edit of some node's taints would not last, or ""."""
+    for node in nodes:
+        with read_shown_state(node.cluster_id) as state:
+            if refusal := explain_taint_override(state, node.manifest, edit(node.manifest)):
+                return refusal
+    return ""
 
 
 def _change_nodes(edit: Callable[[Manifest], Manifest], cluster_id: int, names: list[str], actor: str) -> Committed:
@@ -193,17 +200,26 @@ def chosen(rows: list[Node], *says: str) -> Preview:
     return Preview(says, ("Node", "Cluster", "Taints", "Pods"), listed)
 
 
+def _preview_clones(rows: list[Node]) -> Preview:
+    return chosen(rows, _CLONES)
+
+
 def drain_preview(rows: list[Node]) -> Preview:
     """Return the what-if analysis's verdict on draining these nodes, and the outcome for each of their pods."""
     previews = _preview_by_cluster(rows, partial(DrainNodes, grace_seconds=AT_ONCE_IF_READY, requeues=False))
     listed = [_format_row(eviction, preview) for preview in previews.values() for eviction in preview.evictions]
     sentences = [f"{count(len(rows), 'node')} will be cordoned.", *_describe_previews(rows, previews)]
-    return Preview(sentences, ("Pod", "Node", SENTENCE), listed)
+    return Preview(sentences, ("Pod", "Node", SENTENCE), listed, [*map(list_eviction_facts, previews.values())])
 
 
 def describe_deletion(rows: list[Node]) -> list[str]:
     """Return sentences with the what-if analysis's verdict on deleting these nodes and the outcome for their pods."""
-    return _describe_previews(rows, _preview_by_cluster(rows, partial(DeleteNodes, requeues=False)))
+    return _describe_previews(rows, preview_deletion(rows))
+
+
+def preview_deletion(rows: list[Node]) -> dict[str, EvictionPreview]:
+    """Return the forecast of deleting these nodes, by the name of each cluster."""
+    return _preview_by_cluster(rows, partial(DeleteNodes, requeues=False))
 
 
 def _preview_by_cluster(

@@ -14,11 +14,13 @@ from django.utils.safestring import mark_safe
 
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, NodeLabelRows, QuantityRows, TaintRows
+from scheduler.admin.confirmations import list_eviction_facts, list_object_facts
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm, build_count_field
-from scheduler.admin.node_actions import NodeActions, describe_deletion
+from scheduler.admin.node_actions import NodeActions, describe_deletion, preview_deletion
+from scheduler.admin.node_taints import explain_taint_override
 from scheduler.admin.placement import fold_fields
 from scheduler.admin.relation_links import Linker
 from scheduler.admin.rows import Rows
@@ -71,6 +73,15 @@ class NodeForm(ManifestForm):
         fields = ("cluster",)
 
     capacity_follows = False  # true if capacity was copied from allocatable
+
+    def clean(self) -> dict[str, Any]:
+        """Also refuse a change of the taints that the node controller would take back."""
+        cleaned = super().clean()
+        if not self.errors and not self.offer and hasattr(self, "result"):
+            with self.read_state() as state:
+                if state and (refusal := explain_taint_override(state, self.stored, self.result)):
+                    self.add_error("taints", refusal)
+        return cleaned
 
     def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
         manifest = super().assembled(cleaned, written)
@@ -254,6 +265,9 @@ class NodeAdmin(NodeActions):
 
     def iterate_related(self, row: Node, linker: Linker) -> Iterator[tuple[str, str]]:
         yield "Pods", linker.link_pods(row, "list")
+
+    def list_deletion_facts(self, request: HttpRequest, rows: list[Node]) -> list[object]:
+        return [list_object_facts(request, rows), *map(list_eviction_facts, preview_deletion(rows).values())]
 
     def consequences(self, rows: list[Node]) -> list[str]:
         return describe_deletion(rows)

@@ -41,7 +41,7 @@ class PodActions(ObjectAdmin):
     def requeue(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         if not request.user.has_perm("scheduler.delete_pod"):
             raise Refused("Requeueing recreates pods and requires permission to delete them.")
-        page = ActionPage(self, request, rows, f"Requeue {count(len(rows), 'pod')}", "Requeue")
+        page = ActionPage(self, request, rows, _preview_requeue, f"Requeue {count(len(rows), 'pod')}", "Requeue")
         if page.answer() is not None:
             try:
                 for cluster_id, keys in keys_by_cluster(rows).items():
@@ -51,14 +51,12 @@ class PodActions(ObjectAdmin):
                 return None
             except (Refused, Invalid) as error:
                 page.refuse(error)
-        return page.shown(
-            listed(page.rows, describe_requeue(page.rows), *describe_forced_deletions(page.rows)), danger=True
-        )
+        return page.shown(danger=True)
 
     @admin.action(description="Clone…", permissions=["add"])
     @mark_as_asking
     def clone(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
-        page = ActionPage(self, request, rows, f"Clone {count(len(rows), 'pod')}", "Clone")
+        page = ActionPage(self, request, rows, _preview_clones, f"Clone {count(len(rows), 'pod')}", "Clone")
         answer = page.answer(CopiesForm)
         if answer is not None:
             try:
@@ -69,7 +67,15 @@ class PodActions(ObjectAdmin):
                 return None
             except (Refused, Invalid) as error:
                 page.refuse(error)
-        return page.shown(listed(page.rows, "The copies are queued without an owner or a node."))
+        return page.shown()
+
+
+def _preview_requeue(pods: list[Pod]) -> Preview:
+    return listed(pods, describe_requeue(pods), *describe_forced_deletions(pods))
+
+
+def _preview_clones(pods: list[Pod]) -> Preview:
+    return listed(pods, "The copies are queued without an owner or a node.")
 
 
 def describe_requeue(pods: list[Pod]) -> str:

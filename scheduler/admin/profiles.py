@@ -135,6 +135,9 @@ class ProfileAdmin(ServiceAdmin):
         missing = set() if self.has_delete_permission(request) else {"profile"}
         return listed, {"profiles": len(listed)}, missing, []
 
+    def list_deletion_facts(self, request: HttpRequest, rows: list[Profile]) -> list[object]:
+        return [(row.cluster_id, row.scheduler_name, row.configuration) for row in rows]
+
     def page_of(self, obj: Profile) -> str:
         return f"{obj.cluster.get_absolute_url()}profiles/"
 

@@ -27,7 +27,8 @@ class ScaleAction(ObjectAdmin):
     @admin.action(description="Set replicas…", permissions=["change"])
     @mark_as_asking
     def scale(self, request: HttpRequest, rows: models.QuerySet[Any]) -> HttpResponse | None:
-        page = ActionPage(self, request, rows, f"Set the replicas of {count(len(rows), self.word)}", "Set replicas")
+        title = f"Set the replicas of {count(len(rows), self.word)}"
+        page = ActionPage(self, request, rows, _preview_replicas, title, "Set replicas")
         others = sorted({self.key_of(row)[0] for row in page.rows} - set(SCALED))
         if others:
             raise Refused(f"{others[0]} cannot be scaled. Select only workloads with replicas.")
@@ -38,8 +39,7 @@ class ScaleAction(ObjectAdmin):
                 return None
             except (Refused, Invalid) as error:
                 page.refuse(error)
-        listed = [(str(row), row.cluster.name, str(replicas(row.manifest))) for row in page.rows]
-        return page.shown(Preview((), ("Object", "Cluster", "Current replicas"), listed))
+        return page.shown()
 
     def _scale(self, request: HttpRequest, rows: list[Any], number: int) -> None:
         keys: dict[int, list[ObjectKey]] = {}
@@ -49,6 +49,11 @@ class ScaleAction(ObjectAdmin):
             committed = workloads_scale(cluster_id, those, number, actor_of(request))
             record_commit(request, cluster_id, committed)
         self.show_message(request, f"Scaled {count(len(rows), self.word)} to {count(number, 'replica')}.")
+
+
+def _preview_replicas(rows: list[Any]) -> Preview:
+    listed = [(str(row), row.cluster.name, str(replicas(row.manifest))) for row in rows]
+    return Preview((), ("Object", "Cluster", "Current replicas"), listed)
 
 
 def replicas(manifest: dict[str, Any]) -> Any:

@@ -17,6 +17,15 @@ from dashboard.common.search import search_rows
 from dashboard.common.views import cluster_or_404, json_response, past_view, show
 from dashboard.pods.presenters.deleted import search_deleted_pods
 from scheduler import store
+from scheduler.admin.confirmations import (
+    OUTDATED,
+    SEEN,
+    digest_facts,
+    explain_description_conflict,
+    hold_clusters,
+    is_outdated,
+    list_cluster_facts,
+)
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey
@@ -96,11 +105,17 @@ def cluster_edit(request: HttpRequest, cluster: str) -> HttpResponse:
         return _render_edit_page(request, row, row.description)
     if not may_write(request.user):
         raise PermissionDenied("You have permission to delete this cluster, but not to change it.")
-    description = request.POST.get("description", "")
+    description, seen = request.POST.get("description", ""), request.POST.get(SEEN, "")
     try:
-        cluster_describe(row.pk, description)
+        with hold_clusters(request, [row.pk]):
+            row = cluster_or_404(cluster)
+            if notice := explain_description_conflict(seen, row.description, description):
+                raise Refused(notice)
+            cluster_describe(row.pk, description)
     except Invalid as error:
         return _render_edit_page(request, row, description, fault=error.message, status=400)
+    except Refused as refusal:
+        return _render_edit_page(request, row, description, fault=str(refusal), status=409)
     messages.success(request, f"Saved the description of {row.name}.")
     return redirect("home")
 
@@ -115,7 +130,11 @@ def cluster_remove(request: HttpRequest, cluster: str) -> HttpResponse:
         error = "The name does not match. Nothing was deleted."
         return _render_edit_page(request, row, row.description, refusal=error, status=400)
     try:
-        cluster_delete(row.pk)
+        with hold_clusters(request, [row.pk]):
+            row = cluster_or_404(cluster)
+            if is_outdated(request, digest_facts(list_cluster_facts(row))):
+                raise Refused(OUTDATED)
+            cluster_delete(row.pk)
     except Refused as refusal:
         return _render_edit_page(request, row, row.description, refusal=str(refusal), status=409)
     messages.success(request, f"Cluster {row.name} and its event log deleted.")
@@ -126,6 +145,7 @@ def _render_edit_page(
     request: HttpRequest, row: Cluster, description: str, *, fault: str = "", refusal: str = "", status: int = 200
 ) -> HttpResponse:
     """Render the cluster's edit page, with any errors from the description form and the delete form."""
+    seen_cluster = digest_facts(list_cluster_facts(row))
     counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod)}
     counts["Event"] = row.seq and row.seq - store.first_seq(row.pk) + 1
     restrictions = list_restrictions(row.name)
@@ -143,7 +163,8 @@ def _render_edit_page(
         may_restrict=may_restrict(request.user),
         restrictions=restrictions,
         own_restriction=next((one for one in restrictions if one.cluster_name == row.name), None),
-        longest=Cluster._meta.get_field("description").max_length,
+        seen_description=digest_facts(row.description),
+        seen_cluster=seen_cluster,
     )
     response.status_code = status
     return response

@@ -1,9 +1,8 @@
 """Cordons, uncordons, drains and deletes nodes, as kubectl and the Kubernetes controllers would."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 
-from scheduler.engine.commands import AT_ONCE_IF_READY, OWN_GRACE_PERIOD, Command, DeleteNodes, DrainNodes
-from scheduler.engine.errors import Refused
+from scheduler.engine.commands import AT_ONCE_IF_READY, OWN_GRACE_PERIOD, DeleteNodes, DrainNodes
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import with_cordon
@@ -24,7 +23,6 @@ def nodes_drain(
     actor: str = "",
     *,
     ignore_budgets: bool = True,
-    seen: int | None = None,
     graceful: bool = False,
     requeues: bool = True,
     forces: bool = True,
@@ -33,26 +31,18 @@ def nodes_drain(
 
     With `graceful`, they take their grace periods, if the cluster uses those. Otherwise they go at once, but
     from a node that is not ready only with `forces`. See `DrainNodes` for `requeues`.
-    Raises `Refused`, also if `seen` is given and is no longer the latest event number.
+    Raises `Refused`.
     """
     at_once = 0 if forces else AT_ONCE_IF_READY
     drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else at_once, requeues=requeues)
-    return write(cluster_id, _unless_changed(drain, seen), actor=actor, is_drain=True)
+    return write(cluster_id, lambda simulation: simulation.handle(drain), actor=actor, is_drain=True)
 
 
-def node_delete(
-    cluster_id: int, name: str, actor: str = "", *, seen: int | None = None, requeues: bool = True
-) -> Committed:
+def node_delete(cluster_id: int, name: str, actor: str = "", *, requeues: bool = True) -> Committed:
     """Delete a node and its pods, as the pod garbage collector would. Raises `Refused`."""
-    return write(cluster_id, _unless_changed(DeleteNodes((name,), requeues), seen), actor=actor)
 
+    def decide(simulation: Simulation) -> list[Happened]:
+        check_deletion(simulation, ("Node", "", name))
+        return simulation.handle(DeleteNodes((name,), requeues))
 
-def _unless_changed(command: Command, seen: int | None) -> Callable[[Simulation], list[Happened]]:
-    def checked(simulation: Simulation) -> list[Happened]:
-        if seen is not None and simulation.seq != seen:
-            raise Refused("The cluster has been modified; nothing was done. Review the updated forecast.")
-        for name in command.names if isinstance(command, DeleteNodes) else ():
-            check_deletion(simulation, ("Node", "", name))
-        return simulation.handle(command)
-
-    return checked
+    return write(cluster_id, decide, actor=actor)

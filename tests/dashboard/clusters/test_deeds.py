@@ -5,7 +5,6 @@ from django.contrib.auth.models import User
 
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
 from dashboard.pods.presenters.story import load_pod_life
-from scheduler.admin.node_actions import taint
 from scheduler.models import Event, Node, Pod
 from scheduler.services import (
     cluster_reset,
@@ -13,6 +12,7 @@ from scheduler.services import (
     cycle_step,
     nodes_drain,
     objects_apply,
+    objects_change,
     objects_delete,
     take_step,
 )
@@ -104,7 +104,8 @@ def test_a_user_drains_and_deletes_but_a_controller_evicts_for_a_taint():
     cluster = a_cluster(nodes=3, more=[a_pod(f"p{number}", nodeName=f"node-{number}") for number in range(3)])
     nodes_drain(cluster.pk, ["node-0"], "ada")
     objects_delete(cluster.pk, [("Pod", "default", "p1")], "ada", grace_period_seconds=30)
-    taint(cluster.pk, ["node-2"], "ada", [{"key": "a", "effect": "NoExecute"}])
+    spec = {"taints": [{"key": "a", "effect": "NoExecute"}]}
+    objects_change(cluster.pk, [("Node", "", "node-2")], lambda node: node | {"spec": spec}, "ada")
     actors = [versions(cluster.pk, ("Pod", "default", f"p{number}"))[0].actor for number in range(3)]
     assert actors == ["ada", "ada", "a controller"]
 

@@ -174,9 +174,9 @@ def test_the_preview_writes_nothing_and_is_held_to(mira, lab):
     page = mira.get("/c/lab/nodes/node-0/drain/")
     assert "would evict 6 pods" in page.content.decode()
     assert Cluster.objects.get(pk=lab.pk).seq == before
-    services.objects_apply(lab.pk, [a_pod("later")])
-    answer = mira.post("/c/lab/nodes/node-0/drain/", {"seen": before}, follow=True)
-    assert "The cluster has been modified" in answer.content.decode()
+    services.objects_apply(lab.pk, [a_pod("later", cpu="1m", nodeName="node-0")])
+    answer = mira.post("/c/lab/nodes/node-0/drain/", {"seen": page.context["seen"]}, follow=True)
+    assert "so nothing was done" in answer.content.decode()
     assert not Node.objects.get(cluster=lab, name="node-0").unschedulable
 
 
@@ -193,7 +193,7 @@ def test_a_drain_is_shown_before_it_is_done(mira):
     assert "default/big" in read(page, 'aria-labelledby="h-reasons"', "</section>")
     assert "not managed by a controller" in read(page, 'class="plan"', "</section>")
     assert read(page, "node-do", "</button>") == "Drain node-0"
-    seen = re.search(r'name="seen" value="(\d+)"', page)[1]
+    seen = re.search(r'name="seen" value="(\w+)"', page)[1]
     assert "has 0 pods, and is cordoned" in read(mira.post(drain, {"seen": seen}, follow=True).text, "h1", "</h1>")
     assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
 

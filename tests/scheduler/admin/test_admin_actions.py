@@ -8,7 +8,7 @@ from django.contrib.auth.models import Permission, User
 
 from scheduler.admin import node_actions
 from scheduler.models import Event, KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services import clock_advance, cycle_step, objects_apply
+from scheduler.services import clock_advance, cycle_step, objects_apply, objects_change
 from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin.admin_page import fields_of, page, run_action
@@ -90,7 +90,7 @@ def test_a_taint_that_makes_no_sense_is_told_and_changes_nothing(cells, message,
 
 def test_the_selected_taints_are_removed_from_the_nodes_that_have_them(cluster, admin_client):
     taints = [{"key": "team", "value": "a", "effect": effect} for effect in ("NoSchedule", "PreferNoSchedule")]
-    node_actions.taint(cluster.pk, ["node-0"], "", taints)
+    objects_change(cluster.pk, [("Node", "", "node-0")], lambda node: node | {"spec": {"taints": taints}})
     nodes = the(Node, cluster, "node-0", "node-1")
     assert "Select at least one" in asked(run_action(admin_client, Node, "remove_taints", nodes, _confirmed="1"))
     run_action(admin_client, Node, "remove_taints", nodes, _confirmed="1", taints=["team=a:NoSchedule"])
