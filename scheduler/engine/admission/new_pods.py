@@ -70,7 +70,9 @@ def _limits(item: LimitRangeItem) -> ResourceList:
 
 
 def _round_up(resources: ResourceList) -> ResourceList:
-    return {name: quantity.round_up_to_milli(amount) for name, amount in resources.items()}
+    """Round to thousandths. An imported LimitRange or RuntimeClass may have malformed quantities, which are skipped."""
+    valid = quantity.read_quantities(resources)
+    return {name: quantity.round_up_to_milli(amount) for name, amount in resources.items() if name in valid}
 
 
 def add_runtime_class(spec: Manifest, found: RuntimeClass) -> None:
