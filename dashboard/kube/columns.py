@@ -142,7 +142,8 @@ def format_job_duration(job: Manifest, now_us: int) -> str:
 def _format_ports(service: Manifest) -> str:
     ports = dig(service, "spec.ports", [])
     numbers = (":".join(str(port[name]) for name in ("port", "nodePort") if name in port) for port in ports)
-    return ",".join(f"{number}/{port['protocol']}" for number, port in zip(numbers, ports, strict=True)) or NONE
+    protocols = (port.get("protocol", "TCP") for port in ports)  # an empty or malformed one is dropped
+    return ",".join(f"{number}/{protocol}" for number, protocol in zip(numbers, protocols, strict=True)) or NONE
 
 
 def _format_external_address(service: Manifest) -> str:

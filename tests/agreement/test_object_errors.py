@@ -17,6 +17,7 @@ from scheduler.services.loading.imports import cluster_import, demo_create
 from tests.agreement.spoiling import BASE, VALID, build_valid
 from tests.cluster.random_writes import OBJECTS, name_object
 from tests.dashboard.board.frames.fetching import fetch_late_frame
+from tests.dashboard.kube.client import KubeClient
 from tests.saved_runs import play
 from tests.scheduler.admin.admin_page import page
 from tests.scheduler.commands import run, written
@@ -77,6 +78,25 @@ def test_the_past_of_a_corrected_workload_names_its_error_once(admin_client):
     url = "/c/odd/workloads/Deployment/shop/web/"
     assert QUANTITY_ERROR in read_text(admin_client, f"{url}?at={cluster.seq}")
     assert "would refuse" not in read_text(admin_client, url)
+
+
+@pytest.mark.django_db
+def test_a_limit_ranges_malformed_default_is_skipped_and_named(admin_client):
+    limits = {"spec": {"limits": [{"type": "Container", "defaultRequest": {"cpu": "50m", "memory": "1GB"}}]}}
+    play(services.cluster_create("odd", [*BASE, VALID["LimitRange"] | limits, build_deployment()]))
+    table = fetch_late_frame(admin_client, "odd")["table"]
+    assert [policy["text"] for policy in table["policies"]] == [", per container: default request 50m cpu"]
+    assert table["lines"][0]["after"] == "2/2"
+    assert "LimitRange shop/limitrange would be refused" in read_text(admin_client, "/c/odd/problems/")
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize("protocol", ["", 7])
+def test_kubectl_lists_a_port_without_a_readable_protocol_as_tcp(admin_user, protocol):
+    service = merge_patch(VALID["Service"], {"spec": {"ports": [{"port": 80, "protocol": protocol}]}})
+    kube = KubeClient(admin_user, services.cluster_create("odd", [*BASE, service]))
+    (row,) = kube.print_table("api/v1/namespaces/shop/services")
+    assert row["Port(s)"] == "80/TCP"
 
 
 def test_a_missing_image_is_not_named():
