@@ -10,7 +10,7 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.state.state import SimulationState
 
 MAX_CHECKED = 200  # of each kind, so that the cost does not grow with the cluster
-_ADVICE = "Correct it, with Edit or in the input."
+_ADVICE = "Check that field. An import accepts more than the API server does."
 
 
 def list_invalid_notes(state: SimulationState, refused: Container[ObjectKey]) -> Iterator[RootCause]:
