@@ -17,10 +17,9 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
-from scheduler.engine.objects.schema import Field, Struct, find_struct, has_type
 from scheduler.engine.validation.definitions import find_version_flood
-from scheduler.engine.values import quantity
-from scheduler.manifests.fields import MAX_FIELDS, MAX_NAME_LENGTH, type_of, unknown_fields
+from scheduler.manifests.decoding import decode_fields
+from scheduler.manifests.fields import MAX_FIELDS, MAX_NAME_LENGTH
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.locate import steps
@@ -32,7 +31,6 @@ _MAX_OBJECT_BYTES = 3 << 19
 _MAX_DEPTH = 50
 _MAX_DEFINITION_DEPTH = 90  # a schema has two levels for each that it describes, and an export may have 100
 _JSON, _PROTOBUF = "application/json", "application/vnd.kubernetes.protobuf"
-_JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "bool", int: "number", float: "number"}
 
 
 def read_body(request: HttpRequest, warnings: list[str] | None = None) -> Any:
@@ -123,10 +121,10 @@ def check_request_body(
         raise StatusError(400, f"the request body must be a {kind} of {api_version}")
     lead = f'{kind} in version "{api_version.rpartition("/")[2]}" cannot be handled as a {kind}: '
     try:
-        known = list_unknown_fields(seen) if seen else ()
-        paths = [path for path in list_unknown_fields(manifest) if path not in known]
+        known = decode_fields(seen) if seen else ()
+        paths = [path for path in decode_fields(manifest) if path not in known]
     except Invalid as error:
-        raise _refuse_decoding(call.request, lead, str(error)) from None
+        raise _refuse_decoding(call.request, lead, error.message) from None
     call.warnings += _validate_fields(call.request, "unknown", paths, lead)
     drop_fields(manifest, paths)
     metadata = manifest["metadata"] = manifest.get("metadata") or {}
@@ -172,16 +170,6 @@ def _find_duplicates(value: Any, path: str) -> Iterator[str]:
                 yield from _find_duplicates(content, (prefix + name)[:MAX_NAME_LENGTH])
 
 
-def list_unknown_fields(manifest: Manifest) -> list[str]:
-    """Return the paths of the unknown fields. Raises `Invalid` for the first value that Go could not decode."""
-    struct = find_struct(str(manifest.get("apiVersion")), str(manifest.get("kind")))
-    content = {name: value for name, value in manifest.items() if name not in ("apiVersion", "kind")}
-    paths = list(_check_struct(content, struct, "", "")) if struct else []
-    if type_of(manifest):  # which also knows custom resources, and the later fields that Podium reads
-        paths = [unknown.path for unknown in unknown_fields(manifest)]
-    return paths[:MAX_FIELDS]
-
-
 def drop_fields(manifest: Manifest, paths: list[str]) -> None:
     for path in paths:
         holder: Any = manifest
@@ -190,38 +178,3 @@ def drop_fields(manifest: Manifest, paths: list[str]) -> None:
             for parent in parents:
                 holder = holder[int(parent) if isinstance(holder, list) else parent]
             del holder[name]
-
-
-def _check_struct(value: Manifest, struct: Struct, path: str, go_path: str) -> Iterator[str]:
-    for name, content in sorted(value.items()):
-        member = struct.by_name.get(name)
-        if member is None:
-            yield from [path + name] * (name not in ("apiVersion", "kind"))
-        elif content is not None:
-            yield from _check_field(content, member, struct, path + name, go_path + name)
-
-
-def _check_field(content: Any, member: Field, holder: Struct, path: str, go_path: str) -> Iterator[str]:
-    def refuse(value: Any, go_type: str) -> Invalid:
-        place = f"Go struct field {holder.name}.{go_path}"
-        return Invalid(f"json: cannot unmarshal {_JSON_TYPES[type(value)]} into {place} of type {go_type}")
-
-    item_type = f"v1.{member.struct.name}" if member.struct else member.scalar
-    items = [(path, content)]
-    if member.container == "[]":
-        if not isinstance(content, list):
-            raise refuse(content, f"[]{item_type}")
-        items = [(f"{path}[{index}]", item) for index, item in enumerate(content)]
-    elif member.container == "%":
-        if not isinstance(content, dict):
-            raise refuse(content, "v1.ResourceList" if item_type == "quantity" else f"map[string]{item_type}")
-        items = [(path, item) for item in content.values()]
-    for item_path, item in items:
-        if item is None:
-            continue
-        if not has_type(item, member):
-            raise refuse(item, item_type)
-        if member.struct:
-            yield from _check_struct(item, member.struct, f"{item_path}.", f"{go_path}.")
-        elif member.scalar == "quantity":
-            quantity.parse(item)

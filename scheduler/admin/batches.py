@@ -1,31 +1,33 @@
 """The objects that one form saves as one edit."""
 
-import hashlib
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
 from django.core.exceptions import ValidationError
+from django.utils.crypto import salted_hmac
 
-from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.admit import kind_of
 from scheduler.manifests.reading import about
-from scheduler.manifests.sensitive import restore_values
+from scheduler.manifests.writes import Writer
 from scheduler.models import Cluster
-from scheduler.selectors.past import build_past_rows
-from scheduler.services.writing.projection.tables import load_manifests, table_of
+from scheduler.selectors.past import build_past_rows, read_state
+from scheduler.services.writing.projection.tables import load_manifest, load_manifests, table_of
+from scheduler.store.visibility import reveal_values
 
 
 @dataclass
 class Batch:
-    """`stored` has the current manifests of the objects to replace. With `is_checked`, an import accepts them all."""
+    """`stored` has the current manifests of the objects to replace."""
 
     manifests: list[Manifest]
     stored: dict[ObjectKey, Manifest] = field(default_factory=dict)
-    is_checked: bool = False
 
     @property
     def keys(self) -> list[ObjectKey]:
@@ -40,8 +42,13 @@ class Batch:
         return replaced + [("Add", about(key)) for key in self.keys if key not in self.stored]
 
     def compute_digest(self, cluster_id: int) -> str:
-        """Identify the actions that the user is asked to confirm. The result depends on no sensitive value."""
-        return hashlib.sha256(msgspec.json.encode([cluster_id, self.list_actions()])).hexdigest()
+        """Identify the actions that the user is asked to confirm, and the objects that they replace.
+
+        It is keyed, so it tells nothing about a sensitive value. A status changes by itself, and does not count.
+        """
+        replaced = [self.stored[key] | {"status": None} for key in sorted(self.stored)]
+        text = msgspec.json.encode([cluster_id, self.list_actions(), replaced], order="sorted")
+        return salted_hmac(__name__, text, algorithm="sha256").hexdigest()
 
     def describe_saved(self) -> str:
         names = [about(key) for key in self.keys]
@@ -59,17 +66,21 @@ class Batch:
             raise ValidationError(errors)
 
 
-def plan_batch(cluster_id: int, manifests: list[Manifest], user: Any, past: Cluster | None = None) -> Batch:
-    """Match valid, pasted objects with the stored ones, which supply their masked values. Raises `ValidationError`."""
-    batch = Batch(list(manifests), is_checked=True)
-    if past is None:
-        batch.stored = load_manifests(cluster_id, batch.keys)
+def plan_batch(cluster: Cluster, manifests: list[Manifest], user: Any, *, is_past: bool) -> Batch:
+    """Match pasted objects with the stored ones. Raises `ValidationError` if the user may not write them."""
+    batch = Batch(list(manifests))
+    if is_past:
+        batch.stored = {row.object_key: row.manifest for row in build_past_rows(cluster, batch.keys)}
     else:
-        batch.stored = {row.object_key: row.manifest for row in build_past_rows(past, batch.keys)}
+        batch.stored = load_manifests(cluster.pk, batch.keys)
     batch.check_permissions(user)
-    for index, key in enumerate(batch.keys):
-        try:
-            batch.manifests[index] = restore_values(manifests[index], batch.stored.get(key, {}))
-        except Invalid as error:
-            raise ValidationError(f"{about(key)}: {error}") from None
     return batch
+
+
+@contextmanager
+def open_trial(cluster: Cluster, stored: Mapping[ObjectKey, Manifest]) -> Iterator[Writer]:
+    """Give a writer to a copy of the cluster, which judges as saving will. `stored` has the objects to replace."""
+    with reveal_values(), read_state(cluster) as current:
+        state = fork(current)
+        with state.use_manifests(lambda key: stored.get(key) or load_manifest(cluster.pk, key)):
+            yield Writer(state)

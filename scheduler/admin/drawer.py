@@ -111,7 +111,8 @@ class DrawerAdmin(ReturningAdmin):
         form = self._bind_form(request, row)
         if not form.has_preview or not form.is_valid() or form.result == form.stored:
             return JsonResponse({})
-        return JsonResponse(preview_update(row.cluster_id, form.result, form.list_prerequisites(), form.past))
+        prerequisites = form.list_prerequisites()
+        return JsonResponse(preview_update(row.cluster_id, form.stored, form.result, prerequisites, form.past))
 
     def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
         response: Any = super().render_change_form(request, context, *args, **kwargs)

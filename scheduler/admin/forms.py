@@ -5,8 +5,8 @@ The YAML is the object, and the fields that the user changed are written over it
 A field counts as changed if it differs from `drawn`, the object that the form showed last. On an add form, that starts
 as a draft. Another user has saved in the meantime if `base`, the object when the page opened, is not the stored one.
 
-Everything sent to the browser comes from `visible`, the stored object as this user may see it. Masked values are
-restored in `result` last, after the form has been redrawn.
+Everything sent to the browser comes from `visible`, the stored object as this user may see it. The write restores
+masked values.
 """
 
 import copy
@@ -22,30 +22,37 @@ from django.http import QueryDict
 from django.utils.functional import cached_property
 
 from scheduler.admin import form_errors
-from scheduler.admin.batches import Batch, plan_batch
+from scheduler.admin.batches import Batch, open_trial, plan_batch
 from scheduler.admin.fields import is_editable, to_yaml
 from scheduler.admin.history import MAX_LINES, diff
 from scheduler.admin.packing import packed, unpacked
-from scheduler.admin.pasting import ManifestField, Paste, read_changed_object, read_new_objects
+from scheduler.admin.pasting import (
+    ManifestField,
+    Paste,
+    build_problem_error,
+    build_text_error,
+    read_changed_object,
+    read_new_objects,
+)
 from scheduler.admin.rows import Rows, RowsField
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import api_kind, key_of
+from scheduler.engine.objects import ObjectKey, api_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.state import SimulationState
-from scheduler.manifests.admit import Admission, InvalidObject, kind_of
+from scheduler.manifests.admit import kind_of, list_faults
 from scheduler.manifests.drafts import list_names
-from scheduler.manifests.fields import refused_fields
+from scheduler.manifests.edit_reader import InvalidText
 from scheduler.manifests.limits import check_copies
 from scheduler.manifests.paths import Path, dotted, found, put
-from scheduler.manifests.sensitive import mask_values, restore_values
+from scheduler.manifests.sensitive import mask_values
+from scheduler.manifests.writes import Verb
 from scheduler.models import Cluster
 from scheduler.selectors.past import read_state
 from scheduler.services.resources.node_changes import MAX_CLONES, new_names
 from scheduler.services.resources.workloads import explain_replica_override
 from scheduler.services.writing import merge
-from scheduler.store.visibility import reveal_values
 
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
     ModelForm = forms.ModelForm[Any]
@@ -242,13 +249,18 @@ class ManifestForm(ModelForm):
         """Prepare to save the pasted objects as they are, without the fields."""
         for name in (*self.parts, "count"):
             self.errors.pop(name, None)
-        if self.paste.errors:
-            raise self.paste.build_error()
+        if not self.paste.text.entries:
+            raise build_text_error(self.paste.text)
         if self.chosen_cluster is None:
             self.errors["cluster"] = self.error_class(["Choose the cluster for these objects."])
             return
-        self.batch = plan_batch(self.chosen_cluster.pk, self.paste.manifests, self.user, self.past)
+        self.batch = plan_batch(self.chosen_cluster, self.paste.manifests, self.user, is_past=self.past is not None)
         self._drop_taken_uids(self.batch.list_new_objects())
+        try:
+            with open_trial(self.chosen_cluster, self.batch.stored) as writer:
+                self.paste.text.write(writer, Verb.EDIT)
+        except InvalidText as error:
+            raise build_problem_error(error.problems) from None
         self.offer = self.batch.compute_digest(self.chosen_cluster.pk)
 
     def _review_result(self) -> None:
@@ -267,7 +279,6 @@ class ManifestForm(ModelForm):
         self._check_identity()
         if self.errors or self.chosen_cluster is None:
             return
-        self._restore_masked_values()
         self._check(self.chosen_cluster)
         if self.is_in_drawer and not self.errors:
             self._check_replicas(self.chosen_cluster)
@@ -301,16 +312,15 @@ class ManifestForm(ModelForm):
             if str(found(manifest, _UID)) in taken:
                 put(manifest, _UID, None)
 
+    @property
+    def _replaced(self) -> dict[ObjectKey, Manifest]:
+        return {key_of(kind_of(self.stored), self.stored): self.stored} if self.stored else {}
+
     def _plan_save(self) -> None:
         manifests = [*self.list_prerequisites(), self.result, *self._build_copies()]
-        stored = {key_of(kind_of(self.stored), self.stored): self.stored} if self.stored else {}
-        self.batch = Batch(manifests, stored, self._is_checked(manifests))
+        self.batch = Batch(manifests, self._replaced)
         if self.user is not None:
             self.batch.check_permissions(self.user)
-
-    def _is_checked(self, manifests: list[Manifest]) -> bool:
-        """Return whether an import accepts these objects. It tolerates the values of newer Kubernetes versions."""
-        return self.paste.is_imported and not self.paste.errors and manifests == self.paste.manifests
 
     def _build_copies(self) -> list[Manifest]:
         number = self.copy_count
@@ -326,16 +336,6 @@ class ManifestForm(ModelForm):
         for manifest, name in zip(copies, names, strict=True):
             self.rename_object(manifest, name)
         return copies
-
-    def _restore_masked_values(self) -> None:
-        """Replace masked placeholders in the result with the stored values.
-
-        This runs for every user, because a user who sees the real values may still paste a masked export.
-        """
-        try:
-            self.result = restore_values(self.result, self.stored)
-        except Invalid as error:
-            raise ValidationError({"manifest": self._locate_errors([error], self.data.get("manifest", ""))}) from error
 
     def _written(self, cleaned: dict[str, Any]) -> dict[str, Any]:
         """Return the new manifest value of each edited field, by field name."""
@@ -398,8 +398,7 @@ class ManifestForm(ModelForm):
     def _check(self, cluster: Cluster) -> None:
         """Validate the result as the API server would, and attach each error to the matching field."""
         source = self.data.get("manifest") or to_yaml(self.result)
-        unknown = [] if self.paste.is_imported else refused_fields(self.result, self.stored)  # an import only warns
-        errors = [*unknown, *self.list_admission_errors(cluster)]
+        errors = form_errors.spread_pod_error(self.list_admission_errors(cluster), self.visible, self.result)
         if any(error.path == "metadata.name" for error in errors):  # labels that repeat the name would repeat its error
             quoted = f'"{found(self.result, _NAME)}"'
             errors = [error for error in errors if error.path == "metadata.name" or quoted not in error.message]
@@ -436,17 +435,13 @@ class ManifestForm(ModelForm):
                 self.add_error(self.field_of("spec.replicas"), text)
 
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
-        manifests = [*self.list_prerequisites(), self.result]
         try:
-            with reveal_values(), read_state(cluster) as simulation:  # as the write itself will
-                admission = Admission(simulation, self._is_checked(manifests))
-                admit = admission.apply if self.instance.pk else admission.create
-                for manifest in manifests:
-                    admit(copy.deepcopy(manifest))
-        except InvalidObject as error:
-            return error.faults
+            with open_trial(cluster, self._replaced) as writer:
+                for manifest in self.list_prerequisites():
+                    writer.write(manifest, Verb.CREATE)
+                writer.write(self.result, Verb.EDIT if self.instance.pk else Verb.CREATE)
         except Invalid as error:
-            return (error,)
+            return list_faults(error)
         return ()
 
     def field_of(self, path: str) -> str:

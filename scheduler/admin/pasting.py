@@ -1,5 +1,6 @@
 """Read the text of a form's YAML tab with the import's reader."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -7,10 +8,8 @@ from django.core.exceptions import ValidationError
 
 from scheduler.admin.fields import YamlField, build_line_error
 from scheduler.engine.objects.base import Manifest
+from scheduler.manifests.edit_reader import MISPLACED_CONFIGURATION, EditText, read_edit
 from scheduler.manifests.file_errors import InputProblem
-from scheduler.manifests.reading import Reader
-from scheduler.manifests.sources import Source
-from scheduler.services.resources.apply import LIMITS, MISPLACED_CONFIGURATION, check_objects
 
 
 class ManifestField(YamlField):
@@ -22,17 +21,28 @@ class ManifestField(YamlField):
 
 @dataclass(frozen=True)
 class Paste:
-    """The objects of a text, in the order in which to create them. `errors` say why an import would refuse it."""
+    """The objects of a text, in the order in which to create them.
+
+    `text` is what the import's reader made of it, unless that found no object.
+    """
 
     manifests: list[Manifest]
-    warnings: list[str] = field(default_factory=list)
-    errors: list[str] = field(default_factory=list)
-    is_imported: bool = False  # the import's reader has normalised the objects
-    lines: dict[str, int] = field(default_factory=dict)  # of the `errors`
-    has_duplicate_key: bool = False
+    text: EditText = field(default_factory=EditText)
 
-    def build_error(self) -> ValidationError:
-        return ValidationError([build_line_error(text, self.lines.get(text, 0)) for text in self.errors])
+    @property
+    def warnings(self) -> list[str]:
+        return self.text.warnings if self.text.entries else []
+
+
+def build_problem_error(problems: Iterable[InputProblem]) -> ValidationError:
+    return ValidationError([build_line_error(_format_problem(problem), problem.line) for problem in problems])
+
+
+def build_text_error(text: EditText) -> ValidationError:
+    """Return why a text has no objects."""
+    if text.problems:
+        return build_problem_error(text.problems)
+    return ValidationError(["There is no object to add.", *text.warnings])
 
 
 def read_new_objects(text: str, kube_version: str, *, takes_any_kind: bool) -> Paste:
@@ -41,15 +51,15 @@ def read_new_objects(text: str, kube_version: str, *, takes_any_kind: bool) -> P
     A single mapping in which an import finds no object is returned as it is, because the fields may complete it.
     With `takes_any_kind`, so is a lone custom resource, which an import would reduce.
     """
-    paste = _import_text(text, kube_version, not takes_any_kind)
-    if paste.manifests:
-        return paste
-    if MISPLACED_CONFIGURATION in paste.errors:
+    read = _import_text(text, kube_version, not takes_any_kind)
+    if read.manifests:
+        return Paste(read.manifests, read)
+    if MISPLACED_CONFIGURATION in read.warnings:
         raise ValidationError(MISPLACED_CONFIGURATION)
     try:
-        return Paste([_read_mapping(text)], errors=paste.errors, lines=paste.lines)
+        return Paste([_read_mapping(text)], read)
     except ValidationError:
-        raise paste.build_error() from None
+        raise build_text_error(read) from None
 
 
 def read_changed_object(text: str, kube_version: str) -> Paste:
@@ -61,34 +71,20 @@ def read_changed_object(text: str, kube_version: str) -> Paste:
             return Paste([manifest])
     except ValidationError as error:
         refusal = error
-    paste = _import_text(text, kube_version)
-    if len(paste.manifests) > 1:
+    read = _import_text(text, kube_version)
+    if len(read.manifests) > 1:
         raise ValidationError("Enter exactly one object. To apply several, paste them into an Add form.")
-    if not paste.manifests or paste.has_duplicate_key:
-        raise refusal or (paste.build_error() if paste.errors else ValidationError(paste.warnings))
-    return Paste(paste.manifests, paste.warnings)
+    if not read.manifests or read.has_duplicate_key:
+        raise refusal or (ValidationError(read.warnings) if read.manifests else build_text_error(read))
+    return Paste(read.manifests, read)
 
 
 def _read_mapping(text: str) -> Manifest:
     return YamlField().to_python(text)
 
 
-def _import_text(text: str, kube_version: str, keeps_lone_custom_resources: bool = False) -> Paste:
-    reader = Reader(LIMITS)
-    reader.keeps_lone_custom_resources = keeps_lone_custom_resources
-    reader.read([Source("YAML", content=text.encode(errors="replace"))])
-    is_readable, unchecked = not reader.report.faults, list(reader.entries.values())
-    warnings = check_objects(reader, kube_version)
-    errors = [_format_problem(problem) for problem in reader.report.faults]
-    lines = {text: problem.line for text, problem in zip(errors, reader.report.faults, strict=True)}
-    if not is_readable:
-        return Paste([], errors=errors, lines=lines)
-    entries = sorted(unchecked if errors else reader.entries.values(), key=lambda entry: entry.order)
-    if not entries:
-        return Paste([], errors=["There is no object to add.", *warnings])
-    has_duplicate_key = any(notice.code == "duplicate-key" for notice in reader.warnings.notices())
-    manifests = [entry.manifest for entry in entries]
-    return Paste(manifests, warnings, errors, is_imported=True, lines=lines, has_duplicate_key=has_duplicate_key)
+def _import_text(text: str, kube_version: str, keeps_lone_resources: bool = False) -> EditText:
+    return read_edit("YAML", text.encode(errors="replace"), kube_version, keeps_lone_resources=keeps_lone_resources)
 
 
 def _format_problem(problem: InputProblem) -> str:

@@ -6,7 +6,7 @@ from django import forms
 
 from scheduler.admin.columns import SelectorRows, TolerationRows
 from scheduler.admin.forms import ManifestForm
-from scheduler.admin.priorities import choose_priority_class
+from scheduler.admin.priorities import read_priority
 from scheduler.admin.rule_rows import NodeAffinityRows, PodAffinityRows, PodAntiAffinityRows, SpreadRows, TopologyRows
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.integers import parse_whole_number
@@ -84,7 +84,7 @@ class PlacementForm(ManifestForm):
         if number is None or text == self._drawn_values["priority_class"]:
             return text
         with self.read_state() as state:
-            name, _ = choose_priority_class(state, number)
+            name, _ = read_priority(state, number)
         self.priority_number = number
         return name
 
@@ -92,7 +92,7 @@ class PlacementForm(ManifestForm):
         if self.priority_number is None:
             return []
         with self.read_state() as state:
-            name, manifests = choose_priority_class(state, self.priority_number)
+            name, manifests = read_priority(state, self.priority_number)
         return manifests if found(self.result, self.parts["priority_class"]) == name else []
 
     def rename_object(self, manifest: Manifest, name: str) -> None:

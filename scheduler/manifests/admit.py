@@ -28,6 +28,10 @@ class InvalidObject(Invalid):
             super().__init__(aggregate(faults))
 
 
+def list_faults(error: Invalid) -> tuple[Invalid, ...]:
+    return error.faults if isinstance(error, InvalidObject) else (error,)
+
+
 class Admission:
     """Validates and defaults manifests in sequence. An admitted PriorityClass or similar applies to later manifests."""
 
@@ -64,6 +68,10 @@ class Admission:
             raise InvalidObject(errors)
         admitted |= keep_identity(existing, admitted)
         return kind, admitted, True
+
+    def admit_new(self, manifest: Manifest) -> Manifest:
+        """Return a new object with its defaults and identity, whether or not its name is taken. Raises `Invalid`."""
+        return self._identify_new(*self._admit(manifest))
 
     def admit_at(self, manifest: Manifest, at_us: int) -> tuple[str, Manifest]:
         """Admit a manifest for the future virtual time `at_us`, and return its kind and defaulted manifest.

@@ -38,7 +38,9 @@ def validate_manifest(
     UnitedDeployments is skipped.
     """
     errors = find_errors(kind, manifest, null_free=null_free, webhooks=webhooks)
-    return explain_type_errors([*_times(kind, manifest), *_check_runtime_class(kind, manifest), *errors], manifest)
+    return explain_type_errors(
+        [*list_time_errors(kind, manifest), *_check_runtime_class(kind, manifest), *errors], manifest
+    )
 
 
 def explain_type_errors(errors: list[Invalid], manifest: dict[str, Any]) -> list[Invalid]:
@@ -77,7 +79,7 @@ def _check_runtime_class(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
     return [Invalid(f"expected a string, got {type_name(name)}", "spec.runtimeClassName")]
 
 
-def _times(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
+def list_time_errors(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
     """Return errors for malformed timestamps that Podium computes with. Non-strings are left to type validation."""
     fields = [("metadata", "creationTimestamp"), ("metadata", "deletionTimestamp")]
     fields += [("status", "startTime")] if kind == "Pod" else []

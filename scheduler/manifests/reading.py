@@ -666,12 +666,15 @@ class Reader:
     def _take_unknown(self, action: Action, kind: str, item: Item, why: str) -> None:
         error = kinds.describe_wrong_kind(_api_version(item), kind, is_manifest=False)
         if error and (item.default_kind or not {"metadata", "spec"}.isdisjoint(item.value)) and kind != "Status":
-            message = "These objects have a misspelt kind or the wrong apiVersion, and are not simulated."
-            self.warnings.add(message, f"{item.file}:{item.line('')}: {error}", MISSPELT_KIND, is_omission=True)
+            self._report_misspelt_kind(item, error)
         if why == OPENYURT_NOTE:
             self.warnings.add(f"{why}.", _about(kind, item.value), "unknown-kind")
         if why == kinds.CLUSTER_RECIPE or not self._keep_reduced(action, kind, item):
             self.report.ignore(kind, why)
+
+    def _report_misspelt_kind(self, item: Item, error: str) -> None:
+        message = "These objects have a misspelt kind or the wrong apiVersion, and are not simulated."
+        self.warnings.add(message, f"{item.file}:{item.line('')}: {error}", MISSPELT_KIND, is_omission=True)
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:
         """Store only the identity and scheduling fields of an unknown custom resource. Return False if it cannot be
@@ -715,8 +718,11 @@ class Reader:
         if known is None or not events.is_older(event, known.manifest):
             self.entries[key] = self._put_aside("Event", event, item)
 
+    def _reduce(self, manifest: Manifest) -> Manifest:
+        return reduce_admission_object(manifest)
+
     def _keep(self, action: Action, kind: str, item: Item) -> None:
-        manifest = reduce_admission_object(_cleaned(item, kind))
+        manifest = self._reduce(_cleaned(item, kind))
         if not manifest["metadata"].get("name"):
             manifest["metadata"]["name"] = self._generate_name(manifest["metadata"]["generateName"])
         kind = kind_of(manifest["apiVersion"], kind)

@@ -1,6 +1,6 @@
 """What decides a cluster's run besides its objects and profiles: the `run` of an export's record."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Annotated, Any
 
 import msgspec
@@ -12,7 +12,6 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import key_of
 from scheduler.engine.objects.kinds import STORED_KINDS, identify
-from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.settings import Settings
@@ -47,19 +46,14 @@ class RecordedRun(msgspec.Struct, frozen=True, omit_defaults=True):
     def leave_out(self, phrase: str, **fields: Any) -> "RecordedRun":
         return replace(self, left_out=(*self.left_out, phrase), **fields)
 
-    def drop_masked_steps(self) -> "RecordedRun":
-        """Return the run without the steps that would write a masked value into an object that exists."""
-        return self._drop_steps(_overwrites_with_mask, "with masked values")
-
     def drop_unmaskable_steps(self) -> "RecordedRun":
         """Return the run without the manifests of kinds whose sensitive values are unknown, such as Secrets."""
-        return self._drop_steps(_has_unknown_kind, "with unknown kinds")
-
-    def _drop_steps(self, is_dropped: Callable[[ScenarioStep], bool], reason: str) -> "RecordedRun":
-        kept = tuple(step for step in self.scenario if not is_dropped(step))
+        kept = tuple(step for step in self.scenario if not _has_unknown_kind(step))
         if len(kept) == len(self.scenario):
             return self
-        return self.leave_out(f"{count(len(self.scenario) - len(kept), 'scenario step')} {reason}", scenario=kept)
+        return self.leave_out(
+            f"{count(len(self.scenario) - len(kept), 'scenario step')} with unknown kinds", scenario=kept
+        )
 
 
 def record_run(state: Simulation, *, is_masked: bool) -> RecordedRun:
@@ -73,7 +67,7 @@ def record_run(state: Simulation, *, is_masked: bool) -> RecordedRun:
     if is_masked:
         steps = [replace(step, manifest=mask_values(step.manifest)) for step in steps]
     run = RecordedRun(state.seed, state.now_us, settings, tuple(_list_left_out(state)), queue, tuple(steps))
-    return (run.drop_unmaskable_steps() if is_masked else run).drop_masked_steps()
+    return run.drop_unmaskable_steps() if is_masked else run
 
 
 def _list_left_out(state: Simulation) -> Iterator[str]:
@@ -106,11 +100,6 @@ def _has_name_history(state: Simulation) -> bool:
     return imported.name_histories != state.name_histories
 
 
-def _overwrites_with_mask(step: ScenarioStep) -> bool:
-    """An addition replaces nothing, because it is refused if its object exists."""
-    return step.action != "add" and MASK.encode() in msgspec.json.encode(step.manifest)
-
-
 def _has_unknown_kind(step: ScenarioStep) -> bool:
     return step.manifest is not None and all(kind.name != step.kind for kind in STORED_KINDS)
 
@@ -132,7 +121,7 @@ def parse_run(value: Any) -> RecordedRun:
             _check_step(step)
         except Invalid as error:
             raise Invalid(str(error), f"scenario[{index}]") from None
-    return run.drop_masked_steps()
+    return run
 
 
 def _check_step(step: ScenarioStep) -> None:

@@ -59,7 +59,7 @@ class Step:
 class ScenarioFile:
     """A parsed scenario file with the errors found so far. `item` maps field paths to line numbers.
 
-    `notes` say how a trace was interpreted. Without `is_strict`, it may have been stored by an old version.
+    `notes` say how a trace was interpreted. Without `is_strict`, it is read as leniently as an import.
     """
 
     name: str
@@ -133,7 +133,7 @@ def _join_surrogates(text: str) -> str:
 def _convert_trace(name: str, scenario_name: str, table: Table) -> ScenarioFile:
     trace = read_trace(name, table)
     steps = [Step(f"line[{line}]", "add", manifest, after_us) for line, after_us, manifest in trace.arrivals]
-    return ScenarioFile(scenario_name, Item(None, name, _parse_line), steps, notes=trace.notes)
+    return ScenarioFile(scenario_name, Item(None, name, _parse_line), steps, notes=trace.notes, is_strict=False)
 
 
 def _parse_line(path: str) -> int:

@@ -1,16 +1,19 @@
 """Admits a scenario file's objects against a cluster, and turns its steps into those of the engine."""
 
 from collections.abc import Callable
+from dataclasses import replace
 
 import msgspec
 
 from scheduler.engine.admission.updates import find_update_errors
+from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.objects import ObjectKey, key_of, kind_of
+from scheduler.engine.objects import ObjectKey, copy_without_nulls, key_of, kind_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.actions import FILE_ACTIONS, Action
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.engine.state.removal import check_deletable
@@ -18,7 +21,15 @@ from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.manifests.admit import Admission, InvalidObject
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.scenario import ScenarioFile, Step
+from scheduler.manifests.write_validation import (
+    check_namespace,
+    raise_errors,
+    validate_creation,
+    validate_stored_update,
+)
+from scheduler.manifests.writes import check_fields, unmask_manifest
 
+_CONTEXT_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "ServiceAccount")
 Stored = Callable[[ObjectKey], Manifest | None]
 """A function that returns an object's current manifest, or None if the object does not exist."""
 
@@ -53,6 +64,7 @@ class _Plan:
         self.bytes = 0
         self._file, self._stored = file, stored
         self._admission = Admission(simulation)
+        self._state = fork(simulation)  # gets the objects that the admission of later ones reads
         self._made: dict[ObjectKey, Manifest | None] = {}
         self._specs: dict[bytes, Manifest] = {}
         self._last_us = simulation.now_us
@@ -66,6 +78,7 @@ class _Plan:
         arrives = key[0] == "Pod" and step.action == "add"
         at_us = max(at_us, self._last_us + (arrives or not self.steps))
         try:
+            step = self._unmask(step, action, key)
             self._made[key] = self._predict_manifest(at_us, step, action, key)
         except InvalidObject as invalid:
             for error in invalid.faults:
@@ -84,6 +97,12 @@ class _Plan:
         """Return the object's manifest after the steps planned so far, or None if it does not exist then."""
         return self._made[key] if key in self._made else self._stored(key)
 
+    def _unmask(self, step: Step, action: Action, key: ObjectKey) -> Step:
+        if not self._file.is_strict or action.takes == "name":
+            return step
+        manifest = unmask_manifest(step.manifest, None if step.action == "add" else self._get_manifest(key))
+        return step if manifest is step.manifest else replace(step, manifest=manifest)
+
     def _predict_manifest(self, at_us: int, step: Step, action: Action, key: ObjectKey) -> Manifest | None:
         """Return the admitted manifest after the step, or None after a deletion. Raises Invalid and Refused."""
         if action.change is None:
@@ -97,19 +116,26 @@ class _Plan:
         if action.takes == "patch":  # its nulls are stored too
             self.bytes += len(msgspec.json.encode(step.manifest))
         kind, admitted = self._admission.admit_at(after, at_us)
-        if before is not None:
-            self._check_update(kind, before, admitted)
+        if self._file.is_strict:
+            self._validate(kind, before, after, admitted)
+        elif before is not None and (errors := validate_immutable_fields(kind, before, admitted)):
+            raise InvalidObject(errors)  # the other checks follow when the step plays
         if kind == "Pod":  # equal pods share their spec, which is most of a long trace's memory
             admitted["spec"] = self._specs.setdefault(msgspec.json.encode(admitted["spec"]), admitted["spec"])
         return admitted
 
-    def _check_update(self, kind: str, before: Manifest, admitted: Manifest) -> None:
-        if self._file.is_strict:
-            errors = find_update_errors(kind, decode_manifest(kind, before), admitted)
-        else:  # a stored lesson must still open; the other checks follow when the step plays
-            errors = validate_immutable_fields(kind, before, admitted)
-        if errors:
-            raise InvalidObject(errors)
+    def _validate(self, kind: str, before: Manifest | None, sent: Manifest, admitted: Manifest) -> None:
+        """Judge a step as any other write. Names, quotas and policies are left to the time at which it plays."""
+        state = self._state
+        check_fields(state, sent, before)
+        if before is not None:
+            raise_errors(admitted, find_update_errors(kind, decode_manifest(kind, before), admitted))
+            validate_stored_update(state, kind, before, admitted, resizes=True)
+            return
+        validate_creation(state, kind, admitted if kind == "Pod" else copy_without_nulls(sent))
+        check_namespace(state, kind, admitted)
+        if kind in _CONTEXT_KINDS and state.cluster.get(*key_of(kind, admitted)) is None:
+            state.handle(AddObject(kind, admitted))
 
     def _record_error(self, step: Step, invalid: Invalid) -> None:
         self._file.add_error(".".join(filter(None, (step.path, "object", invalid.path))), invalid.message)

@@ -10,6 +10,7 @@ from scheduler.services.resources.objects import (
     objects_apply,
     objects_change,
     objects_delete,
+    objects_replace,
 )
 from scheduler.services.resources.pods import pods_activate
 from scheduler.services.resources.profiles import profile_change
@@ -46,6 +47,7 @@ __all__ = [
     "objects_apply",
     "objects_change",
     "objects_delete",
+    "objects_replace",
     "pods_activate",
     "profile_change",
     "redo",

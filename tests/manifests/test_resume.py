@@ -181,13 +181,11 @@ def test_a_scenario_that_does_not_fit_is_left_out(export, sensitive, monkeypatch
 def test_a_masked_export_hides_the_values_and_overwrites_none(export, sensitive):
     text = log_in(create_user("mira", "operator")).get("/c/secret/objects.json").getvalue().decode()
     assert CANARY not in text
-    assert "2 scenario steps with masked values" in text
     real = json.loads(export(sensitive).out)
     by_hand = json.loads(json.dumps(real["podium"]).replace(CANARY, MASK))
     for name, masked in ("masked", json.loads(text)["podium"]), ("by-hand", by_hand):
         imported = resume(json.dumps(real | {"podium": masked}), name)
-        assert list_actions(imported.cluster) == ["add", "cordon"]
-        assert "2 scenario steps with masked values" in list_warnings(imported)
+        assert list_actions(imported.cluster) == list_actions(sensitive)
         finish_run(imported.cluster)
         assert [item["metadata"]["name"] for item in cluster_objects(imported.cluster) if MASK in str(item)] == ["late"]
 

@@ -18,11 +18,12 @@ from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
+from scheduler.manifests.writes import Verb, identify_write
 from scheduler.models import Cluster, KubeObject
 from scheduler.services.accounts.access import WRITE
-from scheduler.services.resources.apply import apply_manifests, read_manifests
+from scheduler.services.resources.apply import read_text, write_text
 from scheduler.services.writing.commit import check_writable
-from scheduler.services.writing.projection.tables import load_manifest, table_of
+from scheduler.services.writing.projection.tables import load_manifest, load_manifests, table_of
 
 router = Router(tags=["Objects"])
 
@@ -31,7 +32,6 @@ Kind = Annotated[
 ]
 Namespace = Annotated[str, functions.Query(pattern=NAME_PATTERN, description="Ignored for cluster-scoped kinds.")]
 NamespaceFilter = Annotated[str | None, functions.Query(pattern=NAME_PATTERN, description="Default: all namespaces.")]
-Merge = Annotated[bool, functions.Query(description="Merge existing workloads, as a what-if release does.")]
 _GracePeriod = Annotated[
     int,
     functions.Query(
@@ -67,7 +67,7 @@ class ObjectChange(Schema):
 class Changes(Schema):
     seq: int = Field(description="Number of the latest event after the request.")
     objects: list[ObjectChange]
-    warnings: list[str] = Field(description="Objects that were skipped, and fields that Kubernetes would ignore.")
+    warnings: list[str] = Field(description="Objects that were skipped, and what was corrected.")
 
 
 def _list_manifests(cluster: Cluster, kind: str) -> QuerySet[Any]:
@@ -119,23 +119,35 @@ def _describe_changes(actions: Iterable[tuple[ObjectKey, str]]) -> list[dict[str
 @router.post(
     "/clusters/{cluster}/objects", response=describe_responses(200, Changes), openapi_extra={"requestBody": _MANIFESTS}
 )
-def apply_objects(request: HttpRequest, cluster: ClusterName, merge: Merge = False) -> Any:
-    """Create or replace objects, all or none. The body is YAML or JSON: one object, several documents or a List.
+def apply_objects(request: HttpRequest, cluster: ClusterName) -> Any:
+    """Apply objects as `kubectl apply` does, all or none. The body is YAML or JSON: documents, an array or a List.
 
-    An existing object is replaced as a whole, unless it is a workload and `merge` is set. A change to an immutable
-    field is refused. Where a value is `<masked>`, the stored value is kept.
-    Kinds that an import skips, such as Secrets, are skipped with a warning.
+    An omitted field keeps its value, unless the last apply set it. Where a value is `<masked>`, the stored value is
+    kept. Kinds that an import skips, such as Secrets, are skipped with a warning.
     """
+    return _write_objects(request, cluster, Verb.APPLY)
+
+
+@router.put(
+    "/clusters/{cluster}/objects", response=describe_responses(200, Changes), openapi_extra={"requestBody": _MANIFESTS}
+)
+def replace_objects(request: HttpRequest, cluster: ClusterName) -> Any:
+    """Create objects, or replace them as a whole, all or none. The body is that of an apply."""
+    return _write_objects(request, cluster, Verb.REPLACE)
+
+
+def _write_objects(request: HttpRequest, cluster: str, verb: Verb) -> dict[str, Any]:
     row = get_cluster(request, cluster, WRITE)
     check_writable(row.pk)
-    manifests, warnings = read_manifests(request.body)
-    for manifest in filter(_read_alpha_revision, manifests.values()):
+    text = read_text(row.pk, request.body)
+    for manifest in filter(_read_alpha_revision, text.manifests):
         manifest["status"].pop("updatedRevision", None)  # the copy that `_present_manifest` adds
-    stored = {key: load_manifest(row.pk, key) for key in manifests}
-    _require_action(request, "add", (key for key in manifests if stored[key] is None))
-    _require_action(request, "change", (key for key in manifests if stored[key] is not None))
-    seq, actions = apply_manifests(row.pk, manifests, stored, request.user.get_username(), merge=merge)
-    return {"seq": seq, "objects": _describe_changes(actions.items()), "warnings": warnings}
+    keys = [identify_write(manifest) for manifest in text.manifests]
+    stored = load_manifests(row.pk, keys).keys()
+    _require_action(request, "add", set(keys) - stored)
+    _require_action(request, "change", stored)
+    seq, actions = write_text(row.pk, text, verb, request.user.get_username())
+    return {"seq": seq, "objects": _describe_changes(actions.items()), "warnings": text.warnings}
 
 
 @router.get("/clusters/{cluster}/objects/{kind}", response=describe_responses(200, ObjectPage))

@@ -20,8 +20,9 @@ from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.stopping import needs_forced_deletion
+from scheduler.manifests.writes import Verb, admit_write
 from scheduler.services.edits.purposes import Purpose
-from scheduler.services.resources.objects import admit_manifest, change_manifests, delete_objects
+from scheduler.services.resources.objects import change_manifests, delete_objects
 from scheduler.services.resources.workloads import explain_replica_override, set_replicas
 from scheduler.services.trials.tries import TriedChange
 from scheduler.what_if.over_time.restarts import build_restart_patch
@@ -129,6 +130,6 @@ def _copy_pod(original: ObjectKey, name: str, state: Simulation, _: LoadFacts) -
     """
     if state.cluster.get(*original) is None:
         raise Refused(f"Pod {format_name(original)} not found.")
-    manifest = merge_patch(reset_pod(state.get_manifest(original)), {"metadata": {"name": name}})
-    kind, admitted, _exists = admit_manifest(state, manifest, prepared=True)
-    return [event for command in build_add_commands(kind, admitted) for event in state.handle(command)]
+    pod = reset_pod(state.get_manifest(original))
+    copy = admit_write(state, merge_patch(pod, {"metadata": {"name": name}}), Verb.CREATE, original=pod)
+    return [event for command in build_add_commands(copy.kind, copy.manifest) for event in state.handle(command)]

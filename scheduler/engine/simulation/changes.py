@@ -3,6 +3,9 @@
 from collections.abc import Callable
 from typing import Any, cast
 
+from scheduler.engine.admission.admission import admit, assign_identity
+from scheduler.engine.admission.updates import find_errors
+from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.commands import (
     ActivatePods,
     AddObject,
@@ -15,6 +18,7 @@ from scheduler.engine.commands import (
     OrphanDependents,
     UpdateObject,
 )
+from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.kubelet import pull_new_images, retry_pulls
@@ -30,8 +34,17 @@ from scheduler.engine.controllers.volumes import (
     reclaim_released_volume,
     sync_claims,
 )
-from scheduler.engine.objects import Node, PersistentVolume, PersistentVolumeClaim, Pod, get_kind, key_of
-from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import (
+    Node,
+    PersistentVolume,
+    PersistentVolumeClaim,
+    Pod,
+    copy_without_nulls,
+    get_kind,
+    key_of,
+)
+from scheduler.engine.objects.base import Manifest, get_nested, namespace_of
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import get_ready_condition, is_stopping
 from scheduler.engine.state import objects
@@ -41,12 +54,16 @@ from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.removal import orphan_dependents
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import keep_deletion
+from scheduler.engine.state.uids import renew_uid
+from scheduler.engine.state.write_checks import list_creation_errors
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 
 
 def create_object(state: SimulationState, command: CreateObject) -> None:
     """Add an object, and let the controllers react. Raises Refused and Invalid, as `objects.add` does."""
     kind, manifest = command.kind, command.manifest
+    if not get_nested(manifest, "metadata").get("uid"):
+        manifest = _admit(state, kind, manifest)
     if kind == "Node" and state.settings.has_node_lifecycle:
         objects.add(state, AddObject(kind, add_condition_taints(state, Node(), manifest)))
         react_to_node(state, Node(), manifest["metadata"]["name"])
@@ -62,6 +79,16 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
     if state.settings.controllers:
         adopt_orphans(state, key_of(kind, manifest))
         settle_owner(state, key_of(kind, manifest))
+
+
+def _admit(state: SimulationState, kind: str, manifest: Manifest) -> Manifest:
+    """Return a manifest that has not passed admission with its defaults and identity. Raises Invalid."""
+    if errors := find_errors(kind, manifest):
+        raise Invalid.combine(errors)
+    admitted = admit(kind, manifest, build_admission_context(state))
+    if errors := list_creation_errors(state, kind, admitted if kind == "Pod" else copy_without_nulls(manifest)):
+        raise Invalid.combine(errors)
+    return renew_uid(state, kind, assign_identity(kind, admitted, to_rfc3339(state.now_us // SECOND_US * SECOND_US)))
 
 
 def update_object(state: SimulationState, command: UpdateObject) -> None:

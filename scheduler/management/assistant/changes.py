@@ -10,9 +10,8 @@ from pydantic import BaseModel, ConfigDict, Field
 from scheduler.analysis.caveats import format_title
 from scheduler.analysis.stepping import examine_snapshot
 from scheduler.diagnosis.unsimulated import find_unsimulated
-from scheduler.engine.admission.writes import find_new_errors, list_change_errors, list_manifest_errors
 from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteNodes, DrainNodes
-from scheduler.engine.errors import Invalid, PodiumError, aggregate
+from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey, get_kind, key_of
@@ -32,16 +31,14 @@ from scheduler.manifests.limits import MIB
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, Step, read_scenario
 from scheduler.manifests.sensitive import restore_values
+from scheduler.manifests.writes import Verb, write_manifests
 from scheduler.services.analyses.what_if import MAX_TEXT_BYTES
-from scheduler.services.resources.objects import apply_manifests
 from scheduler.services.resources.workloads import explain_replica_override
 from scheduler.services.writing.settling import MAX_STEPS
 from scheduler.what_if.edit_effects import weigh_edit
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast
 
-_STRICT_KINDS = ("Pod", "PersistentVolumeClaim", "PersistentVolume", "ResourceClaim")
-_JUDGED_POD_FIELDS = ("containers", "nodeSelector", "schedulingGates")  # a change to another is tried, with a note
 _DEFAULTED_FIELDS = {"imagePullPolicy", "terminationMessagePath", "terminationMessagePolicy"}
 
 
@@ -109,27 +106,14 @@ class _Copy:
             self.notes += _list_dropped(key, old, new)
             if fill_placeholders(old, new)[1]:
                 self.notes.append(f"{format_title(key)}: the given values are taken to differ from the masked ones.")
-            if key[0] in _STRICT_KINDS and old.get("spec") != new.get("spec"):
-                self.notes.append(f"{format_title(key)}: most of its spec is immutable, so it may need recreating.")
-        events = apply_manifests(state, [new])
-        _check_change(state, key, old, getattr(events[0].happening, "manifest", new))
-        self.events += events
+        verb = Verb.CREATE if old is None else Verb.EDIT
+        self.events += write_manifests(state, [new], verb)
+        _check_replicas(state, key, old, new)
 
 
-def _check_change(state: Simulation, key: ObjectKey, old: Manifest | None, new: Manifest) -> None:
-    """Raise Invalid for what the simulation would take, but an API server refuses or an autoscaler undoes."""
+def _check_replicas(state: Simulation, key: ObjectKey, old: Manifest | None, new: Manifest) -> None:
+    """Raise Invalid for a number of replicas that an autoscaler would undo."""
     kind = key[0]
-    if not old:
-        errors = list_manifest_errors(kind, new)
-    elif kind == "Pod":
-        judged = {name: old["spec"].get(name) for name in _JUDGED_POD_FIELDS}
-        errors = list(find_new_errors(kind, old, new)) or list_change_errors(
-            kind, old | {"spec": new["spec"] | judged}, new
-        )
-    else:
-        errors = list_change_errors(kind, old, new)
-    if errors:
-        raise Invalid(aggregate(errors))
     if old and get_kind(kind).scales and (replicas := new["spec"].get("replicas", 1)) != old["spec"].get("replicas", 1):
         text = explain_replica_override(find_autoscaler(state, key), replicas)
         if text:

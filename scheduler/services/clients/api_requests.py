@@ -3,21 +3,18 @@
 import math
 import time
 from collections.abc import Callable, Collection, Sequence
-from copy import deepcopy
 from functools import partial
 from typing import NamedTuple
 
 import msgspec
 
-from scheduler.engine.admission.pod_resources import default_requests
 from scheduler.engine.admission.rejections import Rejected
-from scheduler.engine.admission.writes import list_change_errors
 from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteObject, OrphanDependents
 from scheduler.engine.controllers.kubelet_admission import find_rejection, reject_pod
 from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
-from scheduler.engine.objects import ObjectKey, Pod, copy_without_nulls, key_of, merge_patch
+from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest, read_field
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.objects.pods import uid_of
@@ -26,20 +23,17 @@ from scheduler.engine.objects.uids import number_uid, split_uid
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.foreground import FOREGROUND_FINALIZER, can_delete_in_foreground
-from scheduler.engine.state.object_quotas import check_object_quotas
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.policies import check_deletion, explain_staying
 from scheduler.engine.state.removal import check_deletable
-from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
-from scheduler.engine.validation.pods import drops_restart_policies
-from scheduler.manifests.admit import Admission, kind_of
-from scheduler.manifests.tolerated import drop_restart_policies, may_need_correcting
+from scheduler.manifests.admit import InvalidObject, kind_of
+from scheduler.manifests.writes import Admitted, AlreadyExists, ServedForms, Verb, Writer, admit_write
 from scheduler.models import Event as EventRow
 from scheduler.services.clients import own_scheduler, scheduler_results
-from scheduler.services.clients.refusals import refuse_write
+from scheduler.services.clients.refusals import word_errors
 from scheduler.services.clients.refused_evictions import RefusedEvictions, record_refused_eviction
 from scheduler.services.edits.helm_commands import close_abandoned_session, close_session, ends_command, is_helm_session
-from scheduler.services.resources.objects import admit_manifest, apply_manifests, delete_objects
+from scheduler.services.resources.objects import delete_objects
 from scheduler.services.writing.actors import name_scheduler_actor
 from scheduler.services.writing.commit import Committed, write
 
@@ -113,18 +107,13 @@ def create_object(requester: Requester, manifest: Manifest) -> Written:
         _, namespace, name = key_of(kind, manifest)
         if not name and (prefix := manifest["metadata"].get("generateName")):
             name = generate_name(state, prefix, kind, namespace)
-        if namespace not in ("", *SYSTEM_NAMESPACES):
+        named = merge_patch(manifest, {"metadata": {"name": name}})
+        if namespace not in ("", *SYSTEM_NAMESPACES):  # the API server looks for it before it validates
             _require_object(state, ("Namespace", "", namespace))
-        named = drop_ignored_fields(state, merge_patch(manifest, {"metadata": {"name": name}}))
-        defaulted = admit_pod(state, named) if kind == "Pod" else named
-        refuse_write(kind, defaulted, list_creation_errors(state, kind, defaulted, is_served=True))
-        if state.cluster.get(kind, namespace, name):
-            raise ObjectExists(f"{kind} {name} already exists.")
-        admitted = admit_manifest(state, named)[1]
-        check_object_quotas(state, kind, admitted)
-        admitted["metadata"]["uid"] = uid = _choose_uid(requester.cluster_id, state, kind, admitted)
-        identified = merge_patch(named, {"metadata": {"uid": uid}})
-        add = partial(apply_manifests, state, [copy_without_nulls(identified)], prepared=True, keeps_order=True)
+        write = _admit(state, named, Verb.CREATE)
+        admitted = write.manifest
+        admitted["metadata"]["uid"] = _choose_uid(requester.cluster_id, state, kind, admitted)
+        add = partial(_save, state, write)
         if kind == "Pod" and admitted["spec"].get("nodeName"):
             return admitted, partial(_add_assigned_pod, state, msgspec.convert(admitted, Pod), add)
         return admitted, add
@@ -132,19 +121,20 @@ def create_object(requester: Requester, manifest: Manifest) -> Written:
     return _commit(requester, decide)
 
 
-def drop_ignored_fields(state: Simulation, manifest: Manifest) -> Manifest:
-    """Return the manifest without the mistakes that this version drops before it validates."""
-    if drops_restart_policies(state.settings.behavior.version) and may_need_correcting(msgspec.json.encode(manifest)):
-        manifest = deepcopy(manifest)
-        drop_restart_policies(manifest)
-    return manifest
+def _admit(state: Simulation, manifest: Manifest, verb: Verb, served: ServedForms | None = None) -> Admitted:
+    """Do `admit_write`, with its errors in an API server's words."""
+    try:
+        return admit_write(state, manifest, verb, served=served)
+    except AlreadyExists as error:
+        raise ObjectExists(f"{error.message}.") from None
+    except InvalidObject as error:
+        raise InvalidObject(word_errors(kind_of(manifest), served.new if served else manifest, error.faults)) from None
 
 
-def admit_pod(state: Simulation, pod: Manifest) -> Manifest:
-    """Raises `Invalid`, with the errors of its default requests too."""
-    defaulted = copy_without_nulls(pod)
-    default_requests(defaulted.get("spec", {}))
-    return Admission(state).admit_at(defaulted, state.now_us)[1]
+def _save(state: Simulation, write: Admitted) -> list[Event]:
+    writer = Writer(state, keeps_order=True)
+    writer.commit(write)
+    return writer.finish()
 
 
 def _add_assigned_pod(state: Simulation, pod: Pod, add: Callable[[], list[Event]]) -> list[Event]:
@@ -177,19 +167,10 @@ def update_object(
         old = implied if implied and not state.cluster.get(*key) else _require_object(state, key)
         edited = edit(state, old)
         new, before, after = edited if isinstance(edited, ServedUpdate) else (edited, old, edited)
-        refuse_write(
-            key[0], after, list_update_errors(state, key[0], before, after, is_served=True, is_resize=is_resize)
-        )
         new = scheduler_results.drop_history(old, new) if key[0] == "Pod" else new
-        admitted = old
-        if new != old:
-            new = _advertise_resources(old, new) if key[0] == "Node" else new
-            admitted = admit_manifest(state, new)[1]
-            check_object_quotas(state, key[0], admitted)
-
-        def save() -> list[Event]:
-            return apply_manifests(state, [new])
-
+        new = _advertise_resources(old, new) if key[0] == "Node" else new
+        write = _admit(state, new, Verb.REPLACE, ServedForms(before, after, is_resize))
+        admitted, save = old if new == old else write.manifest, partial(_save, state, write)
         if key[0] == "Pod":
             return admitted, partial(_update_pod, requester, state, old, admitted, stated_annotations, save)
         return admitted, list if admitted == old else save
@@ -238,7 +219,7 @@ def bind_pod(
         _require_bindable(state, key, node)
         annotated = merge_patch(manifest, {"metadata": {"annotations": annotations} if annotations else {}})
         if annotations:
-            refuse_write("Pod", annotated, list_change_errors("Pod", manifest, annotated))
+            _admit(state, annotated, Verb.REPLACE, ServedForms(manifest, annotated))
 
         def bind() -> list[Event]:
             events = own_scheduler.finish_open_cycle(state)

@@ -4,12 +4,10 @@ from collections.abc import Sequence
 
 import msgspec
 
-from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.validation.rules import IMMUTABLE, forbidden
-from scheduler.manifests.admit import InvalidObject
 from scheduler.manifests.check import explain_type_errors
 from scheduler.manifests.sensitive import mask_values
 
@@ -17,14 +15,6 @@ _STATEFUL_SET_UPDATES = (
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', "
     "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
 )
-
-
-def refuse_write(kind: str, manifest: Manifest, errors: Sequence[Invalid]) -> None:
-    """Raise `Rejected` or `InvalidObject` if there are errors."""
-    if errors and isinstance(errors[0], Rejected):
-        raise errors[0]
-    if errors:
-        raise InvalidObject(word_errors(kind, manifest, errors))
 
 
 def word_errors(kind: str, manifest: Manifest, errors: Sequence[Invalid]) -> list[Invalid]:

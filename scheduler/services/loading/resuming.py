@@ -24,8 +24,10 @@ from scheduler.manifests.reading import Entry, Reader
 from scheduler.manifests.record import RECORD_FIELD
 from scheduler.manifests.recorded_run import RecordedRun, parse_run
 from scheduler.manifests.redaction import get_digest_secret, redact_manifest, redact_patch
+from scheduler.manifests.sensitive import count_masks, restore_values
 from scheduler.models import Cluster
 from scheduler.services.writing.commit import execute
+from scheduler.services.writing.projection.tables import load_manifest
 
 Resume = Literal["never", "always", "if-recorded"]
 """With "always", an input without a run gets a warning, and options override the run's settings."""
@@ -101,9 +103,22 @@ def anonymise_run(reader: Reader, run: RecordedRun) -> RecordedRun:
 def load_remaining_steps(cluster: Cluster, simulation: Simulation, run: RecordedRun, actor: str) -> None:
     """Plan the run's scenario on the new cluster, with the delays that it had."""
     if run.scenario:
-        steps = tuple(_plan_steps(run, Admission(simulation), cluster.now_us))
+        steps = tuple(_plan_steps(_unmask_steps(cluster.pk, run), Admission(simulation), cluster.now_us))
         execute(cluster.pk, LoadScenario("resumed", steps), actor=actor)
         cluster.refresh_from_db()
+
+
+def _unmask_steps(cluster_id: int, run: RecordedRun) -> RecordedRun:
+    """Keep the values of imported objects where a masked step changes them. Raises `Invalid` if it has no match."""
+
+    def unmask(step: ScenarioStep) -> ScenarioStep:
+        is_masked = step.action != "add" and count_masks(step.manifest)
+        stored = load_manifest(cluster_id, step.key) if is_masked else None
+        if step.manifest is None or stored is None or count_masks(stored):  # a masked object has no value to lose
+            return step
+        return replace(step, manifest=restore_values(step.manifest, stored))
+
+    return replace(run, scenario=tuple(map(unmask, run.scenario)))
 
 
 def _plan_steps(run: RecordedRun, admission: Admission, now_us: int) -> Iterator[ScenarioStep]:

@@ -1,6 +1,7 @@
 """Finds what a model's `save()` would refuse, without writing, and the field that each error belongs to."""
 
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -8,12 +9,13 @@ from django.core.exceptions import NON_FIELD_ERRORS
 
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.objects import key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.manifests.admit import InvalidObject, kind_of
+from scheduler.manifests.admit import InvalidObject
 from scheduler.manifests.paths import found
+from scheduler.manifests.write_validation import NamespaceMissing
+from scheduler.manifests.writes import Verb, Writer, identify_write
 from scheduler.models.objects import KubeObject, ObjectModel
 from scheduler.models.writes import CleaningScope
 from scheduler.services.orm.model_manifests import check_columns, find_column
@@ -24,7 +26,6 @@ from scheduler.services.orm.model_plans import (
     plan_update,
     rebase_values,
 )
-from scheduler.services.resources.objects import apply_manifests
 from scheduler.services.writing.commit import check_writable
 from scheduler.services.writing.projection.rows import object_row
 from scheduler.services.writing.projection.tables import load_manifest
@@ -72,14 +73,15 @@ def _try_creation(row: ObjectModel, awaited: set[str], scope: CleaningScope) -> 
         values["name"] = "unnamed"
     if not row.cluster_id:
         empty, _ = Simulation.create("unnamed", 1, 0, {}, {})
-        plan_creation(empty, row, values)
+        with suppress(NamespaceMissing):
+            _write_each(empty, plan_creation(empty, row, values)[1])
         return
     check_writable(row.cluster_id)
     with store.reading(row.cluster_id) as state:
-        key, manifest = plan_creation(state, row, values)
+        key, manifests = plan_creation(state, row, values)
         exists = state.cluster.get(*key) is not None
     if not exists:
-        _try_manifest(row.cluster_id, manifest, values)
+        _try_manifests(row.cluster_id, manifests, values)
     elif scope.checks_uniqueness and not awaited:
         raise Invalid(f"{key[0]} {key[2]} already exists.", "name")
     else:
@@ -94,15 +96,20 @@ def _try_update(row: ObjectModel) -> None:
     check_writable(row.cluster_id)
     stored, values = rebase_values(row, changes, row._read_base_manifest())
     if manifest := plan_update(stored, values):
-        _try_manifest(row.cluster_id, manifest, values)
+        _try_manifests(row.cluster_id, [manifest], values)
 
 
-def _try_manifest(cluster_id: int, manifest: Manifest, values: dict[str, Any]) -> None:
-    key = key_of(kind_of(manifest), manifest)
+def _write_each(state: Simulation, manifests: list[Manifest]) -> None:
+    for manifest in manifests:
+        Writer(state).write(manifest, Verb.EDIT)
+
+
+def _try_manifests(cluster_id: int, manifests: list[Manifest], values: dict[str, Any]) -> None:
+    key = identify_write(manifests[-1])
     with store.reading(cluster_id) as current:
         state = fork(current)
         with state.use_manifests(partial(load_manifest, cluster_id)):
-            apply_manifests(state, [manifest])
+            _write_each(state, manifests)
             written = object_row(cluster_id, key, state.get_manifest(key), state.seq, state.now_us)
     check_written_values(written, values)
 

@@ -5,22 +5,21 @@ from typing import Any
 import msgspec
 from django.core.exceptions import ValidationError
 
-from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.manifests.admit import Admission, InvalidObject, kind_of
-from scheduler.manifests.check import validate_manifest
-from scheduler.manifests.fields import refused_fields
-from scheduler.manifests.paths import found
-from scheduler.manifests.sensitive import restore_values
+from scheduler.manifests.admit import kind_of
+from scheduler.manifests.paths import found, put
+from scheduler.manifests.priority_classes import choose_priority_class
+from scheduler.manifests.writes import identify_write
 from scheduler.models.objects import ObjectModel
 from scheduler.services.orm.model_manifests import build_new_manifest, check_columns, complete_manifest, write_columns
 from scheduler.services.writing.projection.tables import table_of
 
 _Values = dict[str, Any]
+_PRIORITY_CLASS = ("spec", "priorityClassName")
 
 
 def clean_new_values(row: ObjectModel, values: _Values) -> _Values:
@@ -28,13 +27,16 @@ def clean_new_values(row: ObjectModel, values: _Values) -> _Values:
     return clean_values(type(row), values)
 
 
-def plan_creation(state: Simulation, row: ObjectModel, values: _Values) -> tuple[ObjectKey, Manifest]:
-    """Return the key and the validated manifest of a new object."""
+def plan_creation(state: Simulation, row: ObjectModel, values: _Values) -> tuple[ObjectKey, list[Manifest]]:
+    """Return the key of a new object, and the manifests to write: the PriorityClass that it needs, then its own."""
     kind = row.object_key[0] or kind_of(values.get("manifest") or {})
     if not isinstance(row, table_of(kind)):
         raise Refused(f"A {kind} has its own model. Call {kind}.objects.create().")
-    manifest = build_new_manifest(state, kind, values)
-    return _check_manifest(kind, manifest, {}), restore_values(manifest, {})
+    manifest, classes = build_new_manifest(state, kind, values), list[Manifest]()
+    if values.get("priority") and not found(manifest, _PRIORITY_CLASS):
+        name, classes = choose_priority_class(state, values["priority"])
+        put(manifest, _PRIORITY_CLASS, name)
+    return _identify(kind, manifest), [*classes, manifest]
 
 
 def rebase_values(row: ObjectModel, values: _Values, base: Manifest | None) -> tuple[ObjectModel, _Values]:
@@ -49,13 +51,13 @@ def rebase_values(row: ObjectModel, values: _Values, base: Manifest | None) -> t
 
 
 def plan_update(row: ObjectModel, values: _Values) -> Manifest | None:
-    """Return the validated manifest of a stored row with these values, or None if they change nothing."""
+    """Return the manifest of a stored row with these values, or None if they change nothing."""
     manifest = _build_changed_manifest(row, values)
     if manifest == row.manifest:
         return None
-    if _check_manifest(row.object_key[0], manifest, row.manifest) != row.object_key:
+    if _identify(row.object_key[0], manifest) != row.object_key:
         raise Refused("Namespace and name cannot be changed. Call create() for a new object.")
-    return None if _is_stored_after_defaults(row, manifest) else manifest
+    return manifest
 
 
 def check_written_values(row: ObjectModel, values: _Values) -> None:
@@ -99,26 +101,14 @@ def _clean_manifest(value: Any) -> Manifest:
     return manifest
 
 
-def _check_manifest(kind: str, manifest: Manifest, stored: Manifest) -> ObjectKey:
-    """Validate a manifest as the admin's forms do, and return its key."""
+def _identify(kind: str, manifest: Manifest) -> ObjectKey:
     if kind_of(manifest) != kind:
         raise Invalid(f"must be {kind}, not {kind_of(manifest)}", "kind")
-    if not found(manifest, ("metadata", "name")):
-        raise Invalid("Required value", "metadata.name")
-    if errors := [*refused_fields(manifest, stored), *validate_manifest(kind, manifest)]:
-        raise InvalidObject(errors)
-    return key_of(kind, manifest)
-
-
-def _is_stored_after_defaults(row: ObjectModel, manifest: Manifest) -> bool:
-    with store.reading(row.cluster_id) as state:
-        _, admitted, _ = Admission(state).apply(manifest)
-    return bool(admitted == row.manifest)
+    return identify_write(manifest)
 
 
 def _build_changed_manifest(row: ObjectModel, values: _Values) -> Manifest:
     if "manifest" in values:
-        manifest = complete_manifest(values["manifest"], row.manifest)
-        return write_columns(restore_values(manifest, row.manifest), values)
+        return write_columns(complete_manifest(values["manifest"], row.manifest), values)
     # Writing an equal value could still change its spelling.
     return write_columns(row.manifest, {name: value for name, value in values.items() if value != getattr(row, name)})

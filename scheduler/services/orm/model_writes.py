@@ -51,9 +51,9 @@ def create_row(row: ObjectModel, values: _Values) -> ObjectModel:
         raise Invalid("Required value: a saved Cluster", "cluster")
     with _lock_clusters([row.cluster_id]):
         with store.reading(row.cluster_id) as state:
-            key, manifest = plan_creation(state, row, values)
+            key, manifests = plan_creation(state, row, values)
         try:
-            save_objects(row.cluster_id, [manifest], {}, _ACTOR)
+            save_objects(row.cluster_id, manifests, {}, _ACTOR)
         except ObjectModified as error:
             raise _AlreadyExists(str(error)) from None
         return _load_written_row(row.cluster_id, key, values)

@@ -24,7 +24,6 @@ from scheduler.manifests.scenario import ScenarioFile
 from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
 from scheduler.models.transactions import defer_until_commit, write_atomically
-from scheduler.services.resources.objects import OnInvalid
 from scheduler.services.writing.actors import SCHEDULER_SUFFIX
 from scheduler.services.writing.commit import Committed, record_new_cluster, write
 from scheduler.services.writing.notifications import publish
@@ -58,7 +57,7 @@ def cluster_create(
     speed: float = 1.0,
     description: str = "",
     actor: str = "",
-    on_invalid: OnInvalid | None = None,
+    on_invalid: Callable[[int, Invalid], None] | None = None,
     progress: Progress | None = None,
     replace: bool = False,
     prepared: bool = False,
@@ -202,7 +201,7 @@ def _add_all(
     staging: Staging,
     admission: Admission,
     manifests: Collection[dict[str, Any]],
-    on_invalid: OnInvalid | None,
+    on_invalid: Callable[[int, Invalid], None] | None,
     report_progress: Progress,
 ) -> None:
     """Admit the manifests and add them to the staged cluster, reporting progress.

@@ -8,10 +8,9 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy, list_taken_node_names
-from scheduler.engine.state.policies import check_creation
 from scheduler.engine.values.quantity import compare
-from scheduler.manifests.admit import Admission
 from scheduler.manifests.limits import check_copies
+from scheduler.manifests.writes import Verb, admit_write
 from scheduler.services.resources.objects import manifest_of
 from scheduler.services.writing.commit import Committed, write
 
@@ -30,13 +29,13 @@ def node_clone(cluster_id: int, name: str, copies: int, actor: str = "") -> Comm
     check_copies([manifest], copies)
 
     def decide(simulation: Simulation) -> list[Happened]:
-        admission, events = Admission(simulation), []
+        events = []
         for new_name in new_names(name, copies, list_taken_node_names(simulation)):
             for copy in build_node_copy(simulation, manifest, new_name):
-                kind, admitted = admission.create(copy)
-                if kind == "Node":
-                    check_creation(simulation, kind, admitted)
-                for command in build_add_commands(kind, admitted):
+                added = admit_write(
+                    simulation, copy, Verb.CREATE, original=manifest if copy["kind"] == "Node" else copy
+                )
+                for command in build_add_commands(added.kind, added.manifest):
                     events += simulation.handle(command)
         return events
 

@@ -3,31 +3,22 @@
 from collections.abc import Callable, Iterable, Mapping
 from copy import deepcopy
 from functools import partial
-from itertools import chain
 from typing import Any
 
-from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.commands import (
     AT_ONCE_IF_READY,
     OWN_GRACE_PERIOD,
-    CreateObject,
     DeleteNodes,
     DeleteObject,
-    InitializeObjects,
-    UpdateObject,
 )
 from scheduler.engine.controllers.deletions import name_deleter
-from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.events import ObjectAdded
 from scheduler.engine.formatting import format_name
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.time import separate_arrival
-from scheduler.engine.state.policies import check_deletion, check_update, explain_refusal
-from scheduler.engine.state.policy_rulings import has_policies
-from scheduler.manifests.admit import Admission, kind_of
+from scheduler.engine.state.policies import check_deletion
+from scheduler.manifests.writes import Verb, identify_write, write_manifests
 from scheduler.services.writing.commit import Committed, write
 from scheduler.services.writing.projection.tables import load_manifest
 
@@ -37,76 +28,16 @@ class ObjectModified(Refused):
 
 
 Edit = Callable[[dict[str, Any]], dict[str, Any]]
-OnInvalid = Callable[[int, Invalid], None]
 
 
-def objects_apply(
-    cluster_id: int, manifests: Iterable[dict[str, Any]], actor: str = "", on_invalid: OnInvalid | None = None
-) -> Committed:
-    """Create or replace the given objects atomically.
-
-    Raises `Invalid` for a manifest that the API server would reject. With `on_invalid`, that manifest is reported by
-    index and skipped instead.
-    """
-    return write(cluster_id, partial(apply_manifests, manifests=list(manifests), on_invalid=on_invalid), actor=actor)
+def objects_apply(cluster_id: int, manifests: Iterable[dict[str, Any]], actor: str = "") -> Committed:
+    """Create the objects, or merge them into the stored ones as `kubectl apply` does, atomically. Raises `Invalid`."""
+    return write(cluster_id, partial(write_manifests, manifests=list(manifests), verb=Verb.APPLY), actor=actor)
 
 
-def apply_manifests(
-    simulation: Simulation,
-    manifests: list[dict[str, Any]],
-    on_invalid: OnInvalid | None = None,
-    *,
-    prepared: bool = False,
-    keeps_order: bool = False,
-) -> list[Happened]:
-    """Do `objects_apply` to a simulation, and return the events without storing them."""
-    applied = [
-        _apply_one(simulation, index, one, on_invalid, prepared, keeps_order) for index, one in enumerate(manifests)
-    ]
-    keys = [
-        key_of(kind_of(one), one)
-        for one, events in zip(manifests, applied, strict=True)
-        if events and isinstance(events[0].happening, ObjectAdded) and needs_initializing(one)
-    ]
-    return [*chain.from_iterable(applied), *simulation.handle(InitializeObjects(tuple(keys)))]
-
-
-def _apply_one(
-    simulation: Simulation,
-    index: int,
-    manifest: dict[str, Any],
-    on_invalid: OnInvalid | None,
-    prepared: bool = False,
-    keeps_order: bool = False,
-) -> list[Happened]:
-    try:
-        kind, admitted, exists = admit_manifest(simulation, manifest, prepared)
-    except Invalid as error:
-        if on_invalid is None:
-            raise
-        on_invalid(index, error)
-        return []
-    if keeps_order and kind == "Pod" and not exists:
-        separate_arrival(simulation)
-    return simulation.handle(UpdateObject(kind, admitted) if exists else CreateObject(kind, admitted))
-
-
-def admit_manifest(
-    simulation: Simulation, manifest: dict[str, Any], prepared: bool = False
-) -> tuple[str, dict[str, Any], bool]:
-    """Do `Admission.apply`, and check quotas and policies too. Nothing is changed. Raises `Invalid`."""
-    kind, admitted, exists = Admission(simulation, prepared).apply(deepcopy(manifest) if prepared else manifest)
-    if not exists:
-        _check_policies(simulation, kind, manifest, admitted)
-    elif has_policies(simulation):
-        check_update(simulation, kind, admitted, simulation.get_manifest(key_of(kind, admitted)))
-    return kind, admitted, exists
-
-
-def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any], admitted: dict[str, Any]) -> None:
-    """Raise Invalid if a quota, a LimitRange or a policy forbids a new object that no real cluster has admitted."""
-    if is_unapplied(manifest) and (error := explain_refusal(simulation, kind, admitted)):
-        raise Invalid(error)
+def objects_replace(cluster_id: int, manifests: Iterable[dict[str, Any]], actor: str = "") -> Committed:
+    """Create the objects, or replace the stored ones as a whole, atomically. Raises `Invalid`."""
+    return write(cluster_id, partial(write_manifests, manifests=list(manifests), verb=Verb.REPLACE), actor=actor)
 
 
 def object_replace(cluster_id: int, manifest: dict[str, Any], expected: dict[str, Any], actor: str = "") -> Committed:
@@ -114,25 +45,17 @@ def object_replace(cluster_id: int, manifest: dict[str, Any], expected: dict[str
 
     Also raises `Invalid` and `Refused`.
     """
-    return save_objects(cluster_id, [manifest], {key_of(kind_of(manifest), manifest): expected}, actor)
+    return save_objects(cluster_id, [manifest], {identify_write(manifest): expected}, actor)
 
 
 def save_objects(
-    cluster_id: int,
-    manifests: list[dict[str, Any]],
-    expected: Mapping[ObjectKey, dict[str, Any]],
-    actor: str = "",
-    *,
-    prepared: bool = False,
+    cluster_id: int, manifests: list[dict[str, Any]], expected: Mapping[ObjectKey, dict[str, Any]], actor: str = ""
 ) -> Committed:
     """Replace the objects whose stored manifests are `expected`, and create the others, as one edit.
 
-    `prepared` manifests are valid and free of nulls. Raises `ObjectModified`, `Invalid` and `Refused`.
+    Raises `ObjectModified`, `Invalid` and `Refused`.
     """
-    keys = [key_of(kind_of(manifest), manifest) for manifest in manifests]
-
-    def refuse(index: int, error: Invalid) -> None:
-        raise Invalid(str(error), f"{keys[index][0]} {format_name(keys[index])}")
+    keys = [identify_write(manifest) for manifest in manifests]
 
     def decide(simulation: Simulation) -> list[Happened]:
         for key in keys:
@@ -140,9 +63,7 @@ def save_objects(
                 raise ObjectModified(f"{key[0]} {key[2]} has been modified; nothing was written.")
             if key not in expected and simulation.cluster.get(*key) is not None:
                 raise ObjectModified(f"{key[0]} {key[2]} already exists; nothing was written.")
-        return apply_manifests(
-            simulation, manifests, refuse if len(keys) > 1 else None, prepared=prepared, keeps_order=True
-        )
+        return write_manifests(simulation, manifests, Verb.EDIT, keeps_order=True)
 
     return write(cluster_id, decide, actor=actor)
 
@@ -161,7 +82,7 @@ def change_manifests(simulation: Simulation, keys: list[ObjectKey], edit: Edit) 
         raise Refused(f"{missing[0]} {format_name(missing)} not found.")
     stored = [simulation.get_manifest(key) for key in keys]
     manifests = [edited for manifest in stored if (edited := edit(deepcopy(manifest))) != manifest]
-    return [event for index, one in enumerate(manifests) for event in _apply_one(simulation, index, one, None)]
+    return write_manifests(simulation, manifests, Verb.EDIT)
 
 
 def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:

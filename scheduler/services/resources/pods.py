@@ -6,12 +6,12 @@ from typing import Any
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, InitializeObjects
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.policies import check_creation, check_deletion
-from scheduler.manifests.admit import Admission
+from scheduler.engine.state.policies import check_deletion
 from scheduler.manifests.limits import check_copies
+from scheduler.manifests.writes import Verb, admit_write
 from scheduler.services.resources.objects import manifest_of
 from scheduler.services.writing.commit import Committed, execute, write
 
@@ -52,14 +52,13 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
         raise Invalid(f"must create between 1 and {MAX_CLONES} pods in total", "copies")
 
     def decide(simulation: Simulation) -> list[Happened]:
-        admission, events = Admission(simulation), []
+        events = []
         manifests = [reset_pod(manifest_of(cluster_id, get_pod_key(key))) for key in wanted]
         check_copies(manifests, copies)
         for key, manifest in zip(wanted, manifests, strict=True):
             manifest["metadata"].pop("ownerReferences", None)
             for name in _free_names(simulation, key, copies):
-                kind, admitted = admission.create({**manifest, "metadata": {**manifest["metadata"], "name": name}})
-                events += _add(simulation, kind, admitted)
+                events += _add_copy(simulation, merge_patch(manifest, {"metadata": {"name": name}}), manifest)
         return events
 
     return write(cluster_id, decide, actor=actor)
@@ -69,13 +68,12 @@ def _recreate_pod(cluster_id: int, simulation: Simulation, key: str) -> list[Hap
     manifest = reset_pod(manifest_of(cluster_id, get_pod_key(key)))
     check_deletion(simulation, get_pod_key(key))
     events = simulation.handle(DeleteObject(*get_pod_key(key), is_requeued=True))
-    kind, admitted = Admission(simulation).create(manifest)
-    return events + _add(simulation, kind, admitted)
+    return events + _add_copy(simulation, manifest, manifest)
 
 
-def _add(simulation: Simulation, kind: str, manifest: dict[str, Any]) -> list[Happened]:
-    check_creation(simulation, kind, manifest)
-    commands = AddObject(kind, manifest), InitializeObjects((key_of(kind, manifest),))
+def _add_copy(simulation: Simulation, manifest: dict[str, Any], original: dict[str, Any]) -> list[Happened]:
+    copy = admit_write(simulation, manifest, Verb.CREATE, original=original)
+    commands = AddObject(copy.kind, copy.manifest), InitializeObjects((copy.key,))
     return [event for command in commands for event in simulation.handle(command)]
 
 

@@ -16,7 +16,8 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.framework.fixes.change import Clone, Delete
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects import ObjectKey, Pod, key_of
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.execution import (
@@ -32,7 +33,7 @@ from scheduler.fixes.plan import Plan, Recreate, Resize, Step, plan_edits, plan_
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.scaling import needs_autoscaler
 from scheduler.fixes.search import Search, Tried
-from scheduler.manifests.admit import Admission
+from scheduler.manifests.writes import Verb, admit_command
 from scheduler.models import Cluster
 from scheduler.services.edits.purposes import Purpose, Target
 from scheduler.services.resources.pods import get_pod_key
@@ -93,7 +94,12 @@ def _make_remedy(remedy: Remedy, state: Simulation, load_facts: LoadFacts) -> li
         events += force_controllers(state, load_facts, wakes_autoscalers=is_scaled)
     for command in enable_autoscalers(state) if is_scaled else ():
         events += state.handle(command)
-    apply_as_edit(state, plan, partial(_handle_admitted, state, plan, events), remedy.pod if remedy.fix else "")
+    apply_as_edit(
+        state,
+        plan,
+        partial(_handle_admitted, state, plan, _load_originals(state, plan), events),
+        remedy.pod if remedy.fix else "",
+    )
     return events
 
 
@@ -153,17 +159,28 @@ def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None) -> None:
         apply_edits(state, remedy.edits, state.handle)
 
 
-def _handle_admitted(state: Simulation, plan: Plan, events: list[Happened], command: Command) -> None:
-    recreated = {step.key for step in plan.steps if isinstance(step, Recreate | Resize)}
-    events += state.handle(_admit_command(state, command, recreated))
+def _load_originals(state: Simulation, plan: Plan) -> dict[ObjectKey, Manifest]:
+    """Return the manifests of which the plan makes copies, by the key of the copy."""
+    return {
+        (*step.key[:2], step.name) if isinstance(step, Clone) else step.key: state.get_manifest(step.key)
+        for step in plan.steps
+        if isinstance(step, Clone | Recreate) and state.cluster.get(*step.key)
+    }
 
 
-def _admit_command(state: Simulation, command: Command, recreated: set[ObjectKey]) -> Command:
-    """Return the command with its manifest validated and defaulted by admission, if it adds or updates an object."""
-    if isinstance(command, AddObject):
-        return AddObject(*Admission(state).create(command.manifest))
-    if isinstance(command, UpdateObject):
-        recreates = key_of(command.kind, command.manifest) in recreated
-        kind, manifest, _ = Admission(state).apply(command.manifest, recreates=recreates)
-        return UpdateObject(kind, manifest)
-    return command
+def _handle_admitted(
+    state: Simulation, plan: Plan, originals: dict[ObjectKey, Manifest], events: list[Happened], command: Command
+) -> None:
+    if isinstance(command, AddObject | UpdateObject):
+        key = key_of(command.kind, command.manifest)
+        steps = [step for step in plan.steps if getattr(step, "key", None) == key]
+        is_recreated = not steps or any(isinstance(step, Recreate | Resize) for step in steps)
+        is_binding = isinstance(pod := state.cluster.get(*key), Pod) and _binds(pod, command.manifest)
+        # An object that no step names is the copy of one that belongs to a cloned node.
+        original = originals.get(key) or (None if steps else command.manifest)
+        command = admit_command(state, command, Verb.RECREATE if is_recreated or is_binding else Verb.EDIT, original)
+    events += state.handle(command)
+
+
+def _binds(pod: Pod, manifest: Manifest) -> bool:
+    return not pod.node_name and bool(manifest["spec"].get("nodeName"))

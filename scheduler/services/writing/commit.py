@@ -25,6 +25,7 @@ from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
+from scheduler.manifests.writes import admit_command
 from scheduler.models import Cluster
 from scheduler.models.transactions import defer_until_commit, find_pending_write, record_pending_write, write_atomically
 from scheduler.services.writing import log, write_failures
@@ -80,7 +81,7 @@ def execute(cluster_id: int, *commands: Command, actor: str = "") -> Committed:
 
     def decide(simulation: Simulation) -> list[Happened]:
         """Handle the commands in order, and return all their events."""
-        return [event for command in commands for event in simulation.handle(command)]
+        return [event for command in commands for event in simulation.handle(admit_command(simulation, command))]
 
     return write(cluster_id, decide, actor=actor)
 

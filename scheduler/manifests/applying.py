@@ -1,0 +1,61 @@
+"""Merges a manifest into a stored object as `kubectl apply` does, and records it in kubectl's annotation."""
+
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.objects import copy_without_nulls, merge_patch
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.field_sets import LAST_APPLIED, read_managers, split_value
+from scheduler.engine.validation.api_versions import is_built_in
+from scheduler.what_if.releases.merge import Ownership, claim_all_fields, merge_object
+
+_SERVER_FIELDS = dict.fromkeys(("uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp"))
+_MAX_RECORD_BYTES = 128 << 10  # half of what all annotations may have
+
+
+def apply_manifest(manifest: Manifest, stored: Manifest | None) -> Manifest:
+    """Return the object after the apply. An omitted field stays, unless the last apply set it, and a null removes one.
+
+    A status is merged too, because no kubelet is there to write a node's. Omitting it removes nothing.
+    """
+    merged = manifest if stored is None else merge_object(stored, manifest, _find_ownership(manifest, stored))
+    annotations = merged["metadata"].get("annotations") or {}
+    if merged == stored and isinstance(annotations, dict) and _is_only_read(manifest, annotations):
+        return merged
+    if not isinstance(annotations, dict):  # validation reports it
+        return merged
+    record = msgspec.json.encode(_select_stated(manifest), order="sorted").decode() + "\n"
+    annotations = merge_patch(annotations, {LAST_APPLIED: record if len(record) <= _MAX_RECORD_BYTES else None})
+    return merged | {"metadata": merged["metadata"] | {"annotations": annotations or None}}
+
+
+def _is_only_read(manifest: Manifest, annotations: Manifest) -> bool:
+    """Return whether an apply that changes nothing needs no record: it is the first, or sends back what was read."""
+    return LAST_APPLIED not in annotations or "uid" in manifest["metadata"]
+
+
+def _select_stated(manifest: Manifest) -> Manifest:
+    """Return the fields that the next apply may remove."""
+    metadata = merge_patch(manifest["metadata"], _SERVER_FIELDS | {"annotations": {LAST_APPLIED: None}})
+    stated: Manifest = copy_without_nulls(manifest | {"metadata": metadata, "status": None})
+    return stated
+
+
+def _find_ownership(manifest: Manifest, stored: Manifest) -> Ownership:
+    """Return what the apply may remove. A spec in another API version has other fields, so it is not merged."""
+    version = str(stored.get("apiVersion") or "")
+    own: Manifest = next((manager.fields for manager in read_managers(stored) if manager.name == LAST_APPLIED), {})
+    metadata = own.get("f:metadata", {})
+    kept = {f"f:{name}": {} for name in _SERVER_FIELDS}
+    own = {key: fields for key, fields in own.items() if key != "f:status"}
+    own["f:metadata"] = {key: fields for key, fields in metadata.items() if key not in kept}
+    if version and manifest.get("apiVersion") not in (None, version):
+        whole = claim_all_fields({"spec": stored.get("spec") or {}})
+        return Ownership(own | whole.own, whole.others)
+    return Ownership(own, splitter=None if is_built_in(version) else _split_mapping)
+
+
+def _split_mapping(value: Any, field: str) -> dict[str, Any] | None:
+    """Do `split_value` for a custom resource, whose lists kubectl replaces."""
+    return split_value(value, field) if isinstance(value, dict) else None

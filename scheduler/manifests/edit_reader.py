@@ -1,0 +1,94 @@
+"""Reads pasted or posted text for an edit. It takes what an import's reader takes, but leaves judging to the write."""
+
+from dataclasses import dataclass, field
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import key_of
+from scheduler.engine.objects.base import Manifest
+from scheduler.manifests.admit import InvalidObject, list_faults
+from scheduler.manifests.check import format_validation_error
+from scheduler.manifests.decoding import list_decoding_errors
+from scheduler.manifests.file_errors import InputProblem
+from scheduler.manifests.items import Item
+from scheduler.manifests.limits import MIB, Limits
+from scheduler.manifests.reading import Entry, Reader, about
+from scheduler.manifests.sources import Source
+from scheduler.manifests.writes import Admitted, Verb, Writer
+
+LIMITS = Limits(total_bytes=4 * MIB, objects=1_000, files=100)
+MISPLACED_CONFIGURATION = "The scheduler configuration was not applied. It belongs on the Profiles page, as YAML."
+
+
+class InvalidText(InvalidObject):
+    """Raised for a text with errors. The path of each is its object and line."""
+
+    def __init__(self, problems: list[InputProblem]) -> None:
+        self.problems = problems[: LIMITS.faults]
+        super().__init__([Invalid(problem.message, _describe_place(problem)) for problem in self.problems])
+
+
+def _describe_place(problem: InputProblem) -> str:
+    return ", ".join(filter(None, (problem.object, f"line {problem.line}" if problem.line else ""))) or problem.file
+
+
+@dataclass(frozen=True)
+class EditText:
+    """The objects of a text, in the order in which to write them. There are none if it has `problems`."""
+
+    entries: list[Entry] = field(default_factory=list)
+    problems: list[InputProblem] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+    has_duplicate_key: bool = False
+    manifests: list[Manifest] = field(default_factory=list)  # of the entries
+
+    def write(self, writer: Writer, verb: Verb) -> list[Admitted]:
+        """Write the objects. Raises `InvalidText` with the errors of all of them, so the state must be a fork."""
+        writes, problems = [], []
+        for entry, manifest in zip(self.entries, self.manifests, strict=True):
+            try:
+                writes.append(writer.write(manifest, verb))
+            except Invalid as error:
+                name = about(key_of(entry.kind, manifest))
+                problems += [
+                    InputProblem(entry.file, entry.line(one.path), format_validation_error(one), name, one.path)
+                    for one in list_faults(error)
+                ]
+        if problems:
+            raise InvalidText(problems)
+        return writes
+
+
+class _EditReader(Reader):
+    trusts_servers = False
+
+    def _validate(self, kind: str, manifest: Manifest) -> list[Invalid]:
+        return []
+
+    def _reduce(self, manifest: Manifest) -> Manifest:
+        """Keep an object whole if it has fields for the write to refuse."""
+        reduced = super()._reduce(manifest)
+        return manifest if reduced is not manifest and list_decoding_errors(manifest, None) else reduced
+
+    def _report_misspelt_kind(self, item: Item, error: str) -> None:
+        """Refuse it, so that the other objects are not saved without this one."""
+        self._add_error(item, error, "kind", "")
+
+
+def read_edit(name: str, text: bytes, kube_version: str | None, *, keeps_lone_resources: bool = False) -> EditText:
+    """Read YAML or JSON. Without `keeps_lone_resources`, a text of only unknown custom resources has no objects."""
+    reader = _EditReader(LIMITS)
+    reader.keeps_lone_custom_resources = keeps_lone_resources
+    reader.read([Source(name, content=text)])
+    for entry in reader.entries.values():
+        entry.needs_class = ""  # the cluster may have the PriorityClass
+    reader.check(kube_version)
+    if reader.report.faults:
+        return EditText(problems=list(reader.report.faults))
+    notices = list(reader.warnings.notices())
+    warnings = [f"Skipped {kind} ({count}): {why}." for (kind, why), count in reader.report.ignored.items()]
+    warnings += map(str, notices)
+    if reader.configurations:
+        warnings.append(MISPLACED_CONFIGURATION)
+    entries = sorted(reader.entries.values(), key=lambda entry: entry.order)
+    has_duplicate_key = any(notice.code == "duplicate-key" for notice in notices)
+    return EditText(entries, [], warnings, has_duplicate_key, [entry.manifest for entry in entries])

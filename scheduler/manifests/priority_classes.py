@@ -1,0 +1,33 @@
+"""Finds the PriorityClass that stands for a priority given as a number.
+
+The API server refuses a pod whose `spec.priority` is not that of its class, also one made from a template.
+"""
+
+from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import PriorityClass
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import choose_name, list_names
+
+KIND, API_VERSION = "PriorityClass", "scheduling.k8s.io/v1"
+LOWEST, HIGHEST = -(2**31), 1_000_000_000
+
+
+def choose_priority_class(state: SimulationState | None, value: int) -> tuple[str, list[Manifest]]:
+    """Return the name of a class for a number, and its manifest if it is new. Raises `Invalid`."""
+    names = list_names(state, KIND)
+    classes = [item for item in state.objects(KIND) if isinstance(item, PriorityClass)] if state else []
+    values = SYSTEM_PRIORITIES | {item.name: item.value for item in classes if item.preemption_policy != "Never"}
+    if matching := [name for name in values if values[name] == value]:
+        return min(matching), []
+    if not LOWEST <= value <= HIGHEST:
+        raise Invalid(f"must be a number from {LOWEST} to {HIGHEST}", "priority")
+    name = f"priority-{value}" if value >= 0 else f"priority-minus{value}"
+    if name in names:
+        name = choose_name(name, names)
+    return name, [build_priority_class(name, value)]
+
+
+def build_priority_class(name: str, value: int) -> Manifest:
+    return {"apiVersion": API_VERSION, "kind": KIND, "metadata": {"name": name}, "value": value}
