@@ -38,8 +38,9 @@ from dashboard.uniteddeployments.presenters.last_change import load_last_change
 from dashboard.uniteddeployments.presenters.preview import build_key, build_preview, get_manifest
 from scheduler import services, store
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.uniteddeployment.versions import GROUP, RELEASES, convert_version
 from scheduler.models import Cluster, UnitedDeployment
 from scheduler.selectors.clock import sync_clock
@@ -173,7 +174,8 @@ def united_yaml(request: HttpRequest, cluster: Cluster, namespace: str, name: st
         made = convert_version(stored, request.GET.get("version", "v1beta1"))
     except Invalid as error:
         return HttpResponse(f"{error}.\n", status=400, content_type="text/plain; charset=utf-8")
-    made["metadata"] = {key: value for key, value in made["metadata"].items() if key in EXPORTED and value}
+    metadata = merge_patch(made["metadata"], {"annotations": {LAST_APPLIED: None}})  # it has the old fields
+    made["metadata"] = {key: value for key, value in metadata.items() if key in EXPORTED and value}
     text = _format_download(request, made)
     headers = {"Content-Disposition": f'attachment; filename="{name}.yaml"'}
     return HttpResponse(text, content_type="application/yaml; charset=utf-8", headers=headers)

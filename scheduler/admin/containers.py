@@ -4,6 +4,8 @@ from typing import Any, ClassVar
 
 from scheduler.admin.columns import ListRows, preserve_unchanged, set_or_drop, shown
 from scheduler.admin.rows import Column, Row, build_row_error
+from scheduler.engine.objects.base import get_nested
+from scheduler.engine.validation.resources import needs_equal_limit
 
 OWN = {"cpu_request": "cpu", "memory_request": "memory"}
 
@@ -39,6 +41,7 @@ class ContainerRows(ListRows):
         requests = {name: preserve_unchanged(stored.get(name), written[name]) for name in names if written[name]}
         if requests != stored:
             made["resources"] = {**(before.get("resources") or {}), "requests": requests}
+            _follow_requests(made["resources"], stored)
         return made
 
 
@@ -60,6 +63,18 @@ class RequestRows(ContainerRows):
         stored = self.row(before)
         image = row.get("image", "").strip() or stored["image"]  # a client may post only the requests
         return super().entry(place, stored | row | {"image": image}, before)
+
+
+def _follow_requests(resources: dict[str, Any], old_requests: dict[str, Any]) -> None:
+    """Give a changed request of a resource such as a GPU the equal limit that Kubernetes requires."""
+    requests, limits = resources["requests"], dict(get_nested(resources, "limits"))
+    for name in filter(needs_equal_limit, old_requests | requests):
+        if name not in requests:
+            limits.pop(name, None)
+        elif requests[name] != old_requests.get(name):
+            limits[name] = requests[name]
+    if limits != get_nested(resources, "limits"):
+        resources["limits"] = limits
 
 
 def requests_of(container: dict[str, Any]) -> dict[str, Any]:

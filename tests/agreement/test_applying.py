@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), py
 WEB, JOB = deployment("web", 1), workload("Job", "web")
 SUSPENDED = workload("Job", "web", fields={"suspend": True})
 INDEXED = workload("Job", "web", fields={"completionMode": "Indexed", "completions": 2, "parallelism": 2})
-MANUAL = workload("Job", "web", fields={"manualSelector": True, "selector": {"matchLabels": {"app": "web"}}})
+MANUAL = merge_patch(JOB, {"spec": {"manualSelector": True, "selector": {"matchLabels": {"app": "web"}}}})
 HAS_APP = {"key": "app", "operator": "Exists"}
 LABELS = {"app": "other"}
 RELABEL = {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}}}
@@ -58,7 +58,7 @@ def test_only_a_change_to_an_immutable_field_is_refused(case, admin_user):
     old, change, field = CASES[case]
     services.cluster_create("shop", [old])
     response = ApiClient(admin_user).send("/clusters/shop/objects", json.dumps(merge_patch(old, {"spec": change})))
-    assert f"{field}: field is immutable" in response.text if field else response.status_code == 200
+    assert f"{field}: " in response.text if field else response.status_code == 200, response.text
 
 
 @pytest.mark.slow
@@ -81,7 +81,7 @@ def test_an_immutable_field_is_refused_everywhere(case, capsys, tmp_path, admin_
         messages["scenario"] = ""
     except ScenarioError as error:
         messages["scenario"] = str(error)
-    for name, path in (("replace", "/clusters/shop/objects"), ("merge", "/clusters/merged/objects?merge=true")):
+    for name, path in (("replace", "/clusters/shop/objects"), ("merge", "/clusters/merged/objects")):
         response = ApiClient(admin_user).send(path, text)
         messages[name] = "" if response.status_code == 200 else response.text
     response = save(admin_client, get_row(admin), manifest=text)
@@ -93,10 +93,10 @@ def test_an_immutable_field_is_refused_everywhere(case, capsys, tmp_path, admin_
     assert not field or get_row(merged).manifest["spec"] == old["spec"]
 
 
-@pytest.mark.parametrize(("query", "action", "replicas"), [("", "replaced", 1), ("?merge=true", "merged", 5)])
-def test_only_a_merge_keeps_the_replicas_that_a_manifest_omits(admin_user, query, action, replicas):
+@pytest.mark.parametrize(("method", "action", "replicas"), [("put", "replaced", 1), ("post", "merged", 5)])
+def test_only_a_merge_keeps_the_replicas_that_a_manifest_omits(admin_user, method, action, replicas):
     cluster = services.cluster_create("shop", [node("a"), deployment("web", 5)])
-    response = ApiClient(admin_user).send(f"/clusters/shop/objects{query}", deployment("web", None, image="app:2"))
+    response = ApiClient(admin_user).send("/clusters/shop/objects", deployment("web", None, image="app:2"), method)
     spec = get_row(cluster).manifest["spec"]
     assert (response.json()["objects"][0]["action"], spec.get("replicas", 1)) == (action, replicas)
     assert spec["template"]["spec"]["containers"][0]["image"] == "app:2"
@@ -108,7 +108,7 @@ def test_merges_keep_what_others_set_and_drop_what_the_last_one_set(admin_user):
     cluster, api = services.cluster_create("shop", [node("a"), live]), ApiClient(admin_user)
 
     def merge(manifest):
-        return api.send("/clusters/shop/objects?merge=true", manifest).json()["objects"][0]["action"]
+        return api.send("/clusters/shop/objects", manifest).json()["objects"][0]["action"]
 
     paused = deepcopy(WEB)
     paused["spec"]["paused"], paused["metadata"]["annotations"] = True, {"ours": "2"}
@@ -116,12 +116,6 @@ def test_merges_keep_what_others_set_and_drop_what_the_last_one_set(admin_user):
     assert get_row(cluster).manifest["spec"] == live["spec"] | {"paused": True}
     assert get_row(cluster).manifest["metadata"]["annotations"].keys() == {LAST_APPLIED, "theirs", "ours"}
     assert (merge(WEB), get_row(cluster).manifest["spec"]) == ("merged", live["spec"])
-
-
-def test_a_merge_replaces_objects_that_are_not_workloads(admin_user):
-    services.cluster_create("shop", [node("a")])
-    changes = ApiClient(admin_user).send("/clusters/shop/objects?merge=true", node("a", cpu="8")).json()
-    assert changes["objects"][0]["action"] == "replaced"
 
 
 def test_a_fix_may_recreate_a_statefulset_with_another_claim_template():

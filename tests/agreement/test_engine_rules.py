@@ -97,10 +97,10 @@ def test_a_denied_edit_is_refused_and_writes_nothing(name, tmp_path):
     assert store.state_at(cluster.pk).seq == cluster.seq
 
 
-def test_a_policy_spares_itself_real_objects_statuses_and_what_does_not_change(tmp_path):
+def test_a_policy_spares_itself_imported_objects_statuses_and_what_does_not_change(tmp_path):
     rule, binding = policy("false", "*", operations=("*",))
-    cluster = import_objects(tmp_path, [*ONE_REPLICA, rule, binding])
-    services.objects_apply(cluster.pk, [deployment("web", 1), from_server(pod("real", "b")), node("a", cpu=8)])
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, rule, binding, from_server(pod("real", "b"))])
+    services.objects_replace(cluster.pk, [deployment("web", 1), node("a", cpu=8)])
     services.objects_apply(cluster.pk, policy("1 > 2", "*", operations=("*",)))
     services.objects_delete(cluster.pk, map(identify_manifest, (binding, rule)))
     state = store.state_at(cluster.pk)

@@ -1,4 +1,4 @@
-"""Podium's Kubernetes API and `what-if apply` refuse the same writes, the admin warns, and other doors stay lenient."""
+"""Podium's Kubernetes API, the admin and `what-if apply` refuse the same writes."""
 
 import json
 import uuid
@@ -17,8 +17,8 @@ from tests.agreement.writes import CASES, GATED, POD, SERVICE, build, change_con
 from tests.cluster.random_writes import OBJECTS, locate_kind, locate_object, name_object
 from tests.cluster.write_check import ask_what_if, create_applied, mark_applied
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, require_success
-from tests.dashboard.roles import ApiClient
 from tests.scheduler.admin import admin_page
+from tests.scheduler.builders import store_unchecked
 from tests.what_if.asking import ask
 from tests.what_if.manifests import deployment, node
 
@@ -63,7 +63,7 @@ def test_both_doors_judge_a_write_as_kubernetes_does(kube, title):
 
 @pytest.mark.sweep
 @pytest.mark.parametrize("title", CASES)
-def test_the_admin_refuses_or_warns_of_the_same_writes(kube, admin_client, plain_static, title):
+def test_the_admin_refuses_the_same_writes(kube, admin_client, plain_static, title):
     old, new, patch, refusal = read_case(title)
     cluster = Cluster.objects.get()
     if old:
@@ -72,9 +72,7 @@ def test_the_admin_refuses_or_warns_of_the_same_writes(kube, admin_client, plain
         response = admin_page.save(admin_client, row, manifest=json.dumps(merge_patch(row.manifest, patch)))
     else:
         response = admin_page.paste_objects(admin_client, cluster, new)
-    warnings = [text for text in admin_page.list_warnings(response) if "would refuse" in text]
-    objections = warnings if response.status_code == 302 else admin_page.errors(response)
-    assert bool(objections) == bool(refusal), objections
+    assert (response.status_code != 302) == bool(refusal), response.status_code == 302 or admin_page.errors(response)
 
 
 @pytest.mark.parametrize("manifest", OBJECTS["written"], ids=lambda manifest: manifest["kind"])
@@ -91,10 +89,10 @@ def test_each_rule_names_fields_of_its_struct():
         assert fields >= {*rules._needs, *rules._fields}, name
 
 
-def test_the_rest_api_stores_an_invalid_object_that_kubectl_can_then_change(kube, admin_user):
+def test_kubectl_can_change_an_invalid_object_that_is_stored(kube):
     invalid = deployment("web", 1, hostAliases=[{"ip": "near"}])
     assert kube.send("POST", DEPLOYMENTS, invalid).status_code == 422
-    assert ApiClient(admin_user).send("/clusters/lab/objects", invalid).status_code == 200
+    store_unchecked(kube.cluster.pk, [invalid])
     for address, status in (("192.0.2.1", 200), ("far", 422)):
         patch = {"spec": {"template": {"spec": {"hostAliases": [{"ip": address}, {"ip": "near"}]}}}}
         assert kube.patch(f"{DEPLOYMENTS}/web", patch, "merge").status_code == status

@@ -29,7 +29,7 @@ from scheduler.services.analyses import what_if
 from tests.autoscaler_inputs import a_pool
 from tests.dashboard.sockets import Socket
 from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
-from tests.scheduler.builders import a_cluster
+from tests.scheduler.builders import a_cluster, store_unchecked
 from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.sensitive import CANARY, build_objects, build_pod, build_secret
 
@@ -91,12 +91,10 @@ def history(cluster, case, monkeypatch):
 
 
 def rotate_password(cluster, **labels):
-    def edit(manifest):
-        manifest["spec"]["containers"][0]["env"][0]["value"] = f"{CANARY}-rotated"
-        manifest["metadata"]["labels"].update(labels)
-        return manifest
-
-    services.objects_change(cluster.pk, [("Pod", "default", "app")], edit)
+    manifest = Pod.objects.get(cluster=cluster, name="app").manifest
+    manifest["spec"]["containers"][0]["env"][0]["value"] = f"{CANARY}-rotated"
+    manifest["metadata"]["labels"].update(labels)
+    store_unchecked(cluster.pk, [manifest])
 
 
 def read_body(response):
@@ -265,14 +263,15 @@ def test_saving_a_masked_form_changes_only_what_was_edited(cluster, editor, mode
 @pytest.mark.slow
 def test_switching_tabs_and_resolving_a_conflict_neither_reveal_nor_lose_values(cluster, pod, editor):
     url = page(Pod, "change", pod.pk)
-    switched = editor.post(url, edited(opened(editor, url), Pod, node_selector=[("disk", "ssd")], _check="1"))
+    switched = editor.post(url, edited(opened(editor, url), Pod, annotations=[("disk", "ssd")], _check="1"))
     rotate_password(cluster, team="b")
     pod.refresh_from_db()
     conflict = editor.post(url, fields_of(switched))
     assert errors(conflict)
     assert CANARY not in read_body(switched) + read_body(conflict)
     assert editor.post(url, fields_of(conflict)).status_code == 302
-    assert Pod.objects.get(pk=pod.pk).manifest["spec"] == {**pod.manifest["spec"], "nodeSelector": {"disk": "ssd"}}
+    saved = Pod.objects.get(pk=pod.pk).manifest
+    assert (saved["spec"], saved["metadata"]["annotations"]["disk"]) == (pod.manifest["spec"], "ssd")
 
 
 def test_a_partly_edited_masked_value_is_refused(pod, editor):

@@ -15,13 +15,12 @@ from scheduler.admin.pasting import read_new_objects
 from scheduler.analysis.configuration_changes import describe_configuration, list_configuration_warnings
 from scheduler.engine import plugins
 from scheduler.engine.config import DEFAULT_DOCUMENT
-from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.plugin import Plugin
 from scheduler.engine.profile import Profiles
 from scheduler.engine.versions import get_behavior
 from scheduler.management import offline
+from scheduler.manifests.edit_reader import read_edit
 from scheduler.models import Cluster
-from scheduler.services.resources.apply import read_manifests
 from tests.dashboard.roles import ApiClient
 
 PACKING = DEFAULT_DOCUMENT | yaml.safe_load("""
@@ -141,8 +140,7 @@ def test_saving_unchanged_yaml_adds_no_profile():
 def test_add_says_where_a_configuration_belongs(text):
     with pytest.raises(ValidationError, match="belongs on the Profiles page"):
         read_new_objects(text, "1.34", takes_any_kind=True)
-    with pytest.raises(Invalid, match="belongs on the Profiles page"):
-        read_manifests(text.encode())
+    assert "belongs on the Profiles page" in read_edit("body", text.encode(), "1.34").warnings[-1]
 
 
 @pytest.mark.parametrize("other", [LOG, FORMS["openshift"], OPENSHIFT % ""], ids=range(3))

@@ -3,9 +3,12 @@
 from itertools import count
 from typing import Any
 
+from scheduler.engine.commands import CreateObject, UpdateObject
+from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
 from scheduler.services import cluster_create
 from scheduler.services.loading.imports import DEMOS
+from scheduler.services.writing.commit import Committed, write
 from tests.engine.workload_world import a_workload
 
 START_US = 1_767_225_600_000_000  # 2026-01-01T00:00:00Z
@@ -105,3 +108,16 @@ def a_cluster(nodes: int = 3, pods: int = 4, bound: int = 2, name: str = "", **o
 
 def a_deployment(replicas=1, **options):
     return {"apiVersion": "apps/v1", **a_workload("Deployment", replicas, **options)}
+
+
+def store_unchecked(cluster_id: int, manifests: list[dict[str, Any]], actor: str = "") -> Committed:
+    """Create or replace objects as leniently as an import, as the edits in the log of an earlier release did."""
+
+    def decide(state):
+        events = []
+        for manifest in manifests:
+            kind, admitted, exists = Admission(state).apply(manifest)
+            events += state.handle(UpdateObject(kind, admitted) if exists else CreateObject(kind, admitted))
+        return events
+
+    return write(cluster_id, decide, actor=actor)

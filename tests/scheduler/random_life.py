@@ -20,7 +20,7 @@ from scheduler.engine.errors import PodiumError
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.manifests.admit import Admission
 from tests.engine.workload_world import a_united_deployment
-from tests.scheduler.builders import a_claim, a_node, a_pod, a_storage_class, a_volume
+from tests.scheduler.builders import a_claim, a_node, a_pod, a_storage_class, a_volume, store_unchecked
 
 SECOND = 1_000_000
 
@@ -72,7 +72,7 @@ class Life:
             [{}, {"priority": 1000}, {"schedulingGates": [{"name": "wait"}]}, {"nodeName": self.pick("Node")[1]}]
         )
         size = self.chance.choice(["100m", "2", "30"])
-        services.objects_apply(self.cluster_id, [a_pod(self.new_name("new"), cpu=size, **spec)])
+        store_unchecked(self.cluster_id, [a_pod(self.new_name("new"), cpu=size, **spec)])
 
     def add_pod_with_claims(self) -> None:
         """One claim may find a volume, the other gets one made."""

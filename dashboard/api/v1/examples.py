@@ -21,6 +21,7 @@ EXAMPLES = {
     "create_branch": Example(data={"name": "prod-trial"}),
     "start_import": Example(form=(("name", "staging"), ("file", "@cluster.json"))),
     "apply_objects": Example(yaml="release.yaml"),
+    "replace_objects": Example(yaml="release.yaml"),
     "list_objects": Example("namespace=shop"),
     "read_object": Example("namespace=shop"),
     "delete_object": Example("namespace=shop"),

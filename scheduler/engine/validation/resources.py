@@ -107,11 +107,16 @@ def _requirements(path: str, resources: ResourceRequirements, name_rule: _Rule) 
     yield from errors or _requests_against_limits(path, resources)
 
 
+def needs_equal_limit(resource: str) -> bool:
+    """Return whether a resource cannot be overcommitted, so that its request must equal its limit."""
+    return is_extended_resource(resource) or resource.startswith("hugepages-")
+
+
 def _requests_against_limits(path: str, resources: ResourceRequirements) -> Iterator[Invalid]:
     limits = resources.limits or {}
     for name, amount in (resources.requests or {}).items():
         limit = limits.get(name)
-        is_fixed = is_extended_resource(name) or name.startswith("hugepages-")
+        is_fixed = needs_equal_limit(name)
         if limit is None:
             if is_fixed:
                 yield required(f"{path}.limits", "Limit must be set for non overcommitable resources")

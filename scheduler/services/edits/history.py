@@ -8,9 +8,9 @@ from typing import Any
 from scheduler import store
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import join_words
-from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.patch import merge_patch
+from scheduler.engine.objects import ObjectKey, merge_patch
+from scheduler.engine.objects.base import Manifest, get_nested
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.rebase import rebase_change
 from scheduler.models import Cluster, Event
 from scheduler.services.resources.objects import manifest_of, object_replace
@@ -59,12 +59,19 @@ def edit_undo(cluster_id: int, key: ObjectKey, seq: int, actor: str = "") -> Com
     if edit is None or not edit.can_be_undone or edit.before is None:
         raise Refused(f"Event {seq} is not a revertible edit of this object.")
     current = manifest_of(cluster_id, key)
-    wanted, clashes = rebase_change(edit.after, edit.before, current)
+    wanted, clashes = rebase_change(_drop_apply_record(edit.after), _drop_apply_record(edit.before), current)
     if clashes:
         raise Refused(f"After event {seq}, {join_words(clashes)} changed again. Revert the later edit first.")
     if wanted == current:
         raise Refused(f"The edit at event {seq} is already reverted.")
     return object_replace(cluster_id, wanted, current, actor)
+
+
+def _drop_apply_record(manifest: Manifest | None) -> Manifest:
+    """Return the manifest without kubectl's annotation, which every apply changes."""
+    annotations = get_nested(manifest, "metadata", "annotations")
+    others = {name: text for name, text in annotations.items() if name != LAST_APPLIED}
+    return merge_patch(manifest, {"metadata": {"annotations": {LAST_APPLIED: None} if others else None}})
 
 
 def _load_events(cluster_id: int, key: ObjectKey) -> Sequence[Event]:

@@ -97,10 +97,10 @@ def test_a_failure_has_the_same_shape(api, cluster, monkeypatch, error, status):
 def test_yaml_is_applied_in_dependency_order_without_secrets(api, cluster):
     priority = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "top"}, "value": 9}
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "db"}, "stringData": {"password": CANARY}}
-    text = yaml.safe_dump_all([a_pod("a", priorityClassName="top", nodeSelecter={}), secret, priority])
+    text = yaml.safe_dump_all([a_pod("a", priorityClassName="top"), secret, priority])
     response = api.post(OBJECTS, text, content_type="application/yaml")
     assert list_actions(response) == [("PriorityClass", "top", "created"), ("Pod", "a", "created")]
-    assert ["Secret" in one or "nodeSelecter" in one for one in response.json()["warnings"]] == [True, True]
+    assert ["Secret" in one for one in response.json()["warnings"]] == [True]
     assert not KubeObject.objects.filter(kind="Secret").exists()
     assert api.send(OBJECTS, a_pod("b", priorityClassName="top")).status_code == 200
     assert Pod.objects.get(name="b").priority == 9
@@ -123,7 +123,7 @@ def test_masked_values_are_neither_revealed_nor_overwritten(api):
     assert list_actions(api.send(OBJECTS, masked)) == [("Pod", "app", "unchanged")]
     for manifest in (stored, masked):
         manifest["metadata"]["labels"]["team"] = "a"
-    assert list_actions(api.send(OBJECTS, masked)) == [("Pod", "app", "replaced")]
+    assert list_actions(api.send(OBJECTS, masked, "put")) == [("Pod", "app", "replaced")]
     assert Pod.objects.get().manifest == stored
     masked["metadata"]["name"] = "copy"
     assert MASK in read_error(api.send(OBJECTS, masked), 400)

@@ -8,7 +8,7 @@ from scheduler.services import clock_advance, scenario_cancel, scenario_load
 from tests.scheduler.builders import a_cluster
 
 STEPS = """\
-- {at: 1s, object: {kind: Pod, metadata: {name: rush}, spec: {containers: [{name: main}]}}}
+- {at: 1s, object: {kind: Pod, metadata: {name: rush}, spec: {containers: [{name: main, image: a}]}}}
 - {at: 2s, action: delete, object: {kind: Pod, metadata: {name: nobody}}}
 - {at: 9s, action: delete, object: {kind: Pod, metadata: {name: rush}}}
 """

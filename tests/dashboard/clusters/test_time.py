@@ -15,7 +15,7 @@ from scheduler.services.resources.mirrors import create_mirror
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)
-STEP = "- at: 10s\n  object: {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c}]}}\n"
+STEP = "- at: 10s\n  object: {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c, image: c}]}}\n"
 
 
 def post(client: Client, cluster: Cluster, form: str, **fields: str):

@@ -5,7 +5,7 @@ import pytest
 from scheduler import services
 from scheduler.services.loading.imports import DEMOS
 from tests.dashboard.board.frames.fetching import fetch_frame
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_node, a_pod, store_unchecked
 
 pytestmark = pytest.mark.django_db
 
@@ -32,7 +32,7 @@ def test_plugins_are_named_in_words_and_no_node_before_select(browser):
 def test_a_lone_node_and_a_preemption(browser):
     cluster = a_cluster(nodes=0, pods=0, bound=0, more=[a_node("a", cpu="1"), a_pod("low", cpu="1")])
     assert step(browser, cluster)["headline"] == "`default/low` goes to `a`, the only node that it fits."
-    services.objects_apply(cluster.pk, [a_pod("high", cpu="1", priority=5)])
+    store_unchecked(cluster.pk, [a_pod("high", cpu="1", priority=5)])
     assert step(browser, cluster)["headline"].startswith(
         "`default/high` fits no node. It preempts `default/low` on `a`."
     )

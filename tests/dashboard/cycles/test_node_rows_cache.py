@@ -23,7 +23,7 @@ def load_rows(pk):
 def describe(found):
     facts = [(one.zone, one.state, one.is_unready, one.taints) for one in found.facts]
     zones = [(zone, places.tolist()) for zone, places in found.zones]
-    return found.names, facts, zones, dict(found.short_names), found.takes_pods.tolist()
+    return found.names, facts, zones, found.takes_pods.tolist()
 
 
 @pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES)

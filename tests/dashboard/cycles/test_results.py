@@ -55,7 +55,7 @@ def test_a_pod_that_names_its_node_is_told_by_that_node(named, words):
     state, key = store.state_at(pk), "default/agent"
     rejection = get_last_rejections(pk, [key], state.seq)[key]
     rejection.decide(ReasonFinder(state, 1), state.pod(key))
-    assert rejection.summarize(state.pod(key)) == words
+    assert rejection.summarize() == words
 
 
 def test_a_refusal_before_any_node_was_looked_at_is_told_by_its_message():

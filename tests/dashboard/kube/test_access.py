@@ -185,7 +185,9 @@ def test_the_admin_lists_all_tokens_whichever_cluster_is_current(kube, admin_cli
 
 
 def test_a_masked_user_applies_server_side_without_seeing_or_losing_values(kube, masked):
-    answer = masked.send("PATCH", f"{WEB}?fieldManager=max", build_deployment("web", 3), "application/apply-patch+yaml")
+    answer = masked.send(
+        "PATCH", f"{WEB}?fieldManager=max&force=true", build_deployment("web", 3), "application/apply-patch+yaml"
+    )
     assert answer.json()["spec"]["replicas"] == 3
     assert SECRET not in answer.text
     assert kube.get(WEB)["spec"]["template"]["spec"]["containers"][0]["env"] == [{"name": "KEY", "value": SECRET}]

@@ -13,10 +13,11 @@ from scheduler.models import KubeObject
 from scheduler.models.edit import Edit
 from scheduler.services.edits.undo import undo, undo_to
 from scheduler.services.loading.branch import cluster_branch
-from scheduler.services.resources.objects import objects_apply, objects_delete
+from scheduler.services.resources.objects import objects_delete
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, require_success
 from tests.dashboard.kube.watches import Watch, run_watching, summarize, switch_controllers
 from tests.dashboard.roles import create_user
+from tests.scheduler.builders import store_unchecked
 from tests.sensitive import CANARY
 
 DEFINITIONS = "apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -199,13 +200,13 @@ def test_a_simulated_kind_ignores_its_definition(kube):
         ({"versions": 3}, "spec.versions"),
     ],
 )
-def test_a_malformed_definition_is_refused_and_defines_nothing_if_the_admin_stores_it(kube, spec, field):
+def test_a_malformed_definition_is_refused_and_defines_nothing_if_it_is_stored(kube, spec, field):
     definition = merge_patch(build_definition(), {"spec": spec})
     assert [cause["field"] for cause in kube.send("POST", DEFINITIONS, definition).json()["details"]["causes"]] == [
         field
     ]
     groups = kube.get("apis")
-    objects_apply(kube.cluster.pk, [definition])
+    store_unchecked(kube.cluster.pk, [definition])
     assert kube.get("apis") == groups
     assert "status" not in kube.get(DEFINED)
     require_success(kube.send("DELETE", DEFINED))

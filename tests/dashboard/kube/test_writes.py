@@ -10,7 +10,8 @@ from scheduler.selectors.edits import load_edits
 from scheduler.services.resources.objects import manifest_of
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_status
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
-from tests.dashboard.roles import ApiClient, create_user, log_in
+from tests.dashboard.roles import create_user, log_in
+from tests.scheduler.builders import store_unchecked
 
 WEB = f"{DEPLOYMENTS}/web"
 SESSION = {"kubectl-session": "0a"}
@@ -89,11 +90,11 @@ def test_a_bad_update_changes_nothing(kube, path, patch, code, message):
     assert message in status["message"]
 
 
-def test_the_released_ways_stay_lenient_and_their_objects_editable(kube):
+def test_an_invalid_object_that_an_earlier_release_stored_stays_editable(kube):
     deployment = build_deployment("web")
     deployment["spec"]["selector"]["matchLabels"]["app"] = "other"
     assert kube.send("POST", DEPLOYMENTS, deployment).status_code == 422
-    assert ApiClient(create_user("olga", "operator")).send("/clusters/lab/objects", deployment).status_code == 200
+    store_unchecked(kube.cluster.pk, [deployment])
     assert require_success(kube.patch(WEB, {"spec": {"replicas": 1}}))["spec"]["replicas"] == 1
 
 

@@ -9,7 +9,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from dashboard.metrics import render_metrics
 from scheduler import services
 from scheduler.models import Cluster
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_node, a_pod, store_unchecked
 
 pytestmark = pytest.mark.django_db
 
@@ -89,7 +89,7 @@ def test_attempts_by_result_and_how_many_a_bound_pod_took(cluster):
 def test_preemption(cluster):
     assert value("scheduler_preemption_attempts_total") == 2
     assert value("scheduler_preemption_victims_count") == 0
-    services.objects_apply(cluster.pk, [a_pod("vip", cpu="15", priority=100)])
+    store_unchecked(cluster.pk, [a_pod("vip", cpu="15", priority=100)])
     services.cycle_step(cluster.pk)
     assert value("scheduler_preemption_attempts_total") == 3
     assert value("scheduler_preemption_victims_count") == 1

@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.engine.settings import CLASSIC
 from scheduler.models import Event
 from tests.dashboard.shapes import faults
-from tests.scheduler.builders import a_claim, a_cluster, a_node, a_pod, a_storage_class
+from tests.scheduler.builders import a_claim, a_cluster, a_node, a_pod, a_storage_class, store_unchecked
 
 pytestmark = pytest.mark.django_db
 KEY = "default/big"
@@ -24,7 +24,7 @@ def refused(**options):
 
 
 def apply(cluster, *manifests):
-    services.objects_apply(cluster.pk, list(manifests), actor="mira")
+    store_unchecked(cluster.pk, list(manifests), actor="mira")
     cluster.refresh_from_db()
 
 

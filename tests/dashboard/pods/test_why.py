@@ -17,7 +17,7 @@ from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.models import Cluster, Event
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.pods.why_clusters import SECOND_US, TAINT, cluster, site_of_two
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_node, a_pod, store_unchecked
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 __all__ = ["cluster", "site_of_two"]
@@ -97,13 +97,13 @@ def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_sinc
     page = browser.get(POD).content.decode()
     assert ">Attempt 2 of 2</h2>" in page
     assert "changed after attempt" not in page
-    services.objects_apply(cluster.pk, [a_pod("big", cpu="2")], actor="mira")
+    store_unchecked(cluster.pk, [a_pod("big", cpu="2")], actor="mira")
     assert "The pod changed after attempt 2" in browser.get(POD).content.decode()
 
 
 @pytest.mark.parametrize(("cpu", "need"), [("50", ["50"]), ("1m", [])])
 def test_the_headline_of_an_edited_pod_does_not_give_its_old_request(browser, cluster, cpu, need):
-    services.objects_apply(cluster.pk, [a_pod("big", cpu=cpu)])
+    store_unchecked(cluster.pk, [a_pod("big", cpu=cpu)])
     headline = strip_tags(re.search("<h1.*?</h1>", browser.get(POD).text, re.DOTALL)[0])
     assert re.findall(r"It needs (\w+)", headline) == need
 

@@ -14,7 +14,7 @@ from scheduler.models import Cluster, Event
 from scheduler.selectors.rejections import get_last_rejections
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_node, a_pod, store_unchecked
 
 pytestmark = pytest.mark.django_db
 
@@ -100,7 +100,7 @@ def test_while_nothing_can_be_popped_the_page_says_which_timer_comes_first_and_w
     for _ in more[:2]:
         services.cycle_step(cluster.pk)
     services.clock_advance(cluster.pk, cluster.now_us + 60_000_000)
-    services.objects_apply(cluster.pk, [more[2]])
+    store_unchecked(cluster.pk, [more[2]])
     services.cycle_step(cluster.pk)
     told = fetch_queues(browser)["next"]
     assert told == ("Next retry at 00:05:30 (periodic flush): `default/high` and 1 other.")

@@ -504,7 +504,7 @@ def test_a_united_deployment_that_is_not_there_is_404(browser, cluster):
 def bypassing_the_webhook(manifest: dict) -> Cluster:
     """Logs of before it was asked may hold what it refuses."""
     cluster = a_cluster(nodes=3, pods=0, bound=0, name="demo", settings=Settings(controllers=True))
-    services.execute(cluster.pk, AddObject("UnitedDeployment", copy_with_defaults(manifest)))
+    services.write(cluster.pk, lambda state: state.handle(AddObject("UnitedDeployment", copy_with_defaults(manifest))))
     return cluster
 
 

@@ -11,7 +11,7 @@ from django.db.models.signals import post_delete, pre_delete
 from notes.models import Lock, Note
 from notes.references import lock_nodes, read_references, refer_to_everything
 from scheduler import services
-from scheduler.engine.commands import CreateObject
+from scheduler.engine.commands import AddObject
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster, KubeObject, Node, Pod, QueueEntry, UnitedDeployment
 from scheduler.runner.loop import Runner
@@ -30,7 +30,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.usefixtures("
 def cluster():
     cluster = services.cluster_create("test", [*manifests(), a_storage_class("fast")])
     UnitedDeployment.objects.create(cluster=cluster, name="spread")
-    services.execute(cluster.pk, CreateObject("Node", a_node("without-uid")))
+    services.write(cluster.pk, lambda state: state.handle(AddObject("Node", a_node("without-uid"))))
     cluster.refresh_from_db()
     return cluster
 
@@ -101,7 +101,7 @@ def change_the_profile(cluster):
 def undo_a_first_uid(cluster):
     node = a_node("without-uid")
     node["metadata"]["uid"] = "from-a-dump"
-    services.objects_apply(cluster.pk, [node])
+    services.objects_replace(cluster.pk, [node])
     assert Node.objects.get(name="without-uid").uid == "from-a-dump"
     services.undo(cluster.pk)
 

@@ -183,6 +183,10 @@ def test_a_node_is_added(cluster, admin_client):
 
 @pytest.mark.slow
 def test_a_pod_is_added_and_queues(cluster, admin_client):
+    assert errors(add(admin_client, Pod, namespace="shop")) == {
+        "namespace": ['Namespace "shop" not found. Add it first.']
+    }
+    KubeObject.objects.create(cluster=cluster, kind="Namespace", name="shop")
     answer = add(
         admin_client,
         Pod,
@@ -197,6 +201,7 @@ def test_a_pod_is_added_and_queues(cluster, admin_client):
     assert (pod.queue, pod.milli_cpu, pod.status) == ("active", 250, "Pending")
     spec = pod.manifest["spec"]
     assert spec["containers"][0]["resources"]["requests"] == {"cpu": "250m", "memory": "64Mi", "nvidia.com/gpu": "1"}
+    assert spec["containers"][0]["resources"]["limits"] == {"nvidia.com/gpu": "1"}
     assert spec["tolerations"][0]["tolerationSeconds"] == 60
     assert differences(cluster.pk) == []
 

@@ -236,7 +236,7 @@ def test_mixed_edits_of_fields_and_yaml_lose_nothing(admin_client, seed):
     model, generator = (UnitedDeployment, Pod, Node)[seed % 3], random.Random(seed)
     template = ("template", "cloneSetTemplate", "spec", "template", "spec") if model is UnitedDeployment else ()
     cluster, url = services.cluster_create("c"), page(model, "add")
-    if seed % 2:
+    if seed % 2 and model is not Pod:  # most of a pod's spec is immutable
         add(admin_client, model)
         url = page(model, "change", model.objects.get().pk)
     url += "?_drawer=1"

@@ -40,9 +40,10 @@ def test_every_row_can_be_removed(admin_client, model):
         return admin_client.post(url, {key: value for key, value in fields_of(opened).items() if key not in cells})
 
     if model is Pod:
-        names.remove("containers")
-        assert errors(empty("containers"))
+        immutable = [name for name in names if form.parts[name][0] == "spec"]
+        assert all(errors(empty(name)) for name in immutable)
         assert model.objects.get(name="it").manifest == row.manifest
+        names = [name for name in names if name not in immutable]
     if model is Node:
         assert empty("allocatable").status_code == 302
         assert Node.objects.get().manifest["status"]["allocatable"] == CAPACITY  # the API server's default

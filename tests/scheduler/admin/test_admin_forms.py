@@ -5,10 +5,9 @@ import re
 import pytest
 
 from scheduler.models import Event, KubeObject, Node, Pod
-from scheduler.services import objects_apply
 from scheduler.services.resources import objects
 from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
-from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.builders import a_cluster, a_pod, store_unchecked
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 UNKNOWN = {"example.com/extra": {"deep": [1, {"x": "y"}]}}
@@ -30,7 +29,7 @@ def a_rich_pod():
 
 
 def the_pod(cluster):
-    objects_apply(cluster.pk, [a_rich_pod()])
+    store_unchecked(cluster.pk, [a_rich_pod()])
     return Pod.objects.get(cluster=cluster, name="rich")
 
 
@@ -39,7 +38,7 @@ def count(cluster) -> int:
 
 
 def test_a_form_that_is_sent_as_it_was_opened_changes_nothing(cluster, admin_client):
-    objects_apply(cluster.pk, [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "s"}, **UNKNOWN}])
+    store_unchecked(cluster.pk, [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "s"}, **UNKNOWN}])
     pod = the_pod(cluster)
     before, events = pod.manifest, count(cluster)
     for row in (pod, Node.objects.get(cluster=cluster), KubeObject.objects.get(cluster=cluster)):
@@ -51,13 +50,12 @@ def test_a_form_that_is_sent_as_it_was_opened_changes_nothing(cluster, admin_cli
 def test_what_no_row_tells_of_stays_with_its_row(cluster, admin_client):
     pod = the_pod(cluster)
     side, main = ("side", "x", "2", "", "", "1"), ("main", "new", "1", "64Mi", "", "0")
-    assert save(admin_client, pod, containers=[side, main]).status_code == 302
-    pod.refresh_from_db()
-    first, second = pod.manifest["spec"]["containers"]
+    result = save(admin_client, pod, containers=[side, main], _check="1").context["adminform"].form.result
+    first, second = result["spec"]["containers"]
     assert (first["name"], first["unknown"], first["resources"]) == ("side", True, {"requests": {"cpu": "2"}})
     assert (second["image"], second["ports"][0]["containerPort"], second["env"][0]["name"]) == ("new", 80, "A")
     assert second["resources"] == {"limits": {"memory": "1Gi"}, "requests": {"cpu": 1, "memory": "64Mi"}}
-    assert pod.manifest["spec"]["unknownField"] == UNKNOWN
+    assert result["spec"]["unknownField"] == UNKNOWN
 
 
 def test_a_new_unknown_field_is_refused_as_kubectl_does_and_one_that_was_there_is_not(cluster, admin_client):
@@ -128,7 +126,7 @@ def test_a_new_status_is_kept_and_needs_a_review_only_if_a_field_shows_it(cluste
     url = page(Node, "change", node.pk)
     mine = edited(opened(admin_client, url), Node, labels=[("team", "mine")])
     newer = node.manifest["status"] | status
-    objects_apply(cluster.pk, [node.manifest | {"status": newer}])
+    store_unchecked(cluster.pk, [node.manifest | {"status": newer}])
     admin_client.post(url, mine)
     node.refresh_from_db()
     assert ("team" in node.manifest["metadata"]["labels"], node.manifest["status"]) == (is_saved, newer)

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 import yaml
-from django.contrib.messages import get_messages
 
 from scheduler import services
 from scheduler.admin.fields import to_yaml
@@ -63,14 +62,14 @@ def test_each_pasted_object_is_stored_as_an_import_stores_it(admin_client, file,
     assert list_stored(cluster) == list_stored(imported) != {}  # both refuse an invalid object
 
 
-def test_terminal_output_of_a_newer_server_is_stored_with_the_warnings_of_an_import(admin_client):
-    pod = a_pod("web", newField=1, tolerations=[{"key": "a", "operator": "Newer"}])
+def test_terminal_output_is_stored_as_by_an_import_unless_kubectl_would_refuse_it(admin_client):
+    pod = a_pod("web", tolerations=[{"key": "a", "operator": "Exists"}])
     pod["metadata"] |= {"uid": "1", "creationTimestamp": "2026-01-01T00:00:00Z", "managedFields": [{"manager": "a"}]}
     text = "$ kubectl get pods -o yaml\n" + to_yaml({"apiVersion": "v1", "kind": "List", "items": [pod]})
     cluster = services.cluster_create("pasted")
-    response = add(admin_client, Pod, manifest=text)
+    assert "Newer" in str(errors(add(admin_client, Pod, manifest=text.replace("Exists", "Newer"))))
+    add(admin_client, Pod, manifest=text)
     assert list_stored(cluster) == list_stored(import_text(text))
-    assert any("spec.newField" in str(message) for message in get_messages(response.wsgi_request))
 
 
 @pytest.mark.slow

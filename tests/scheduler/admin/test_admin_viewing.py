@@ -66,8 +66,7 @@ def test_containers_tolerations_and_annotations_of_a_pod_are_shown(cluster, view
     toleration = {"key": "k", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 9}
     made = a_pod("rich", cpu="500m", tolerations=[toleration])
     made["metadata"]["annotations"] = {"note": "two\n<b>lines"}
-    objects_apply(cluster.pk, [made])
-    pod = Pod.objects.get(cluster=cluster, name="rich")
+    pod = Pod.objects.create(cluster=cluster, manifest=made)
     text, tables = seen(viewer, pod)
     assert [row[2] for row in tables["containers"]] == ["500m"]
     assert tables["tolerations"] == [["k", "Exists", "–", "NoExecute", "9"]]

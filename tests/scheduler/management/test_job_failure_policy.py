@@ -10,7 +10,7 @@ from tests.what_if import manifests as build
 from tests.what_if.asking import ask
 
 LIMIT, POLICY = "BackoffLimitExceeded", "PodFailurePolicy"
-URGENT = {"at": "10s", "object": build.pod("urgent", cpu="3", priority=9)}
+URGENT = {"at": "10s", "object": build.pod("urgent", cpu="3", priorityClassName="system-node-critical")}
 
 
 def build_exit_rule(action, *values, operator="In", **fields):

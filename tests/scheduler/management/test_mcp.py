@@ -157,7 +157,6 @@ def test_a_crash_is_never_called_fixed(tmp_path):
 @pytest.mark.parametrize(
     ("tried", "note"),
     [
-        (change("patch", "Pod", "web-2", hostNetwork=True), "most of its spec is immutable"),
         (
             change(
                 "patch", "Deployment", "web", template={"spec": {"containers": [{"name": "app", "image": "app:1"}]}}

@@ -145,7 +145,8 @@ def test_a_thousand_pods_fill_the_cluster_and_the_rest_waits(capsys, tmp_path):
 
 SCENARIO = """\
 - at: 1m
-  object: {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c, resources: {requests: {cpu: 64}}}]}}
+  object:
+    {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c, image: c, resources: {requests: {cpu: 64}}}]}}
 - at: 2m
   object:
     kind: Node

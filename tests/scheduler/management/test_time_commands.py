@@ -7,7 +7,7 @@ from scheduler.models import Cluster
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.above_the_store]
-STEP = "- at: 10s\n  object: {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c}]}}\n"
+STEP = "- at: 10s\n  object: {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c, image: c}]}}\n"
 
 
 def told(capsys, *arguments: str) -> str:

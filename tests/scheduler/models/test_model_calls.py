@@ -196,7 +196,7 @@ def test_a_view_may_supply_what_its_form_lacks(cluster):
     for model, data, later in [
         (Node, {"name": "c"}, {"cluster": cluster}),
         (Node, {"cluster": cluster.pk, "zone": "z"}, {"name": "d"}),
-        (Pod, {"cluster": cluster.pk, "name": "bound"}, {"namespace": "other"}),
+        (Pod, {"cluster": cluster.pk, "name": "bound"}, {"namespace": "kube-system"}),
         (KubeObject, {"cluster": cluster.pk, "name": "api"}, {"manifest": a_deployment(name="api")}),
     ]:
         row = bind_form(model, data).save(commit=False)

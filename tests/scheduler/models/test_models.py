@@ -8,7 +8,7 @@ from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services import cycle_step, objects_apply
 from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_node, a_pod, store_unchecked
 
 pytestmark = pytest.mark.django_db
 
@@ -69,7 +69,7 @@ OWNER = {"kind": LONG, "name": LONG, "uid": "1", "apiVersion": "v1", "controller
 )
 def test_what_no_column_can_hold_is_stored_all_the_same(manifest):
     cluster = a_cluster(pods=1, bound=0)
-    objects_apply(cluster.pk, [manifest])
+    store_unchecked(cluster.pk, [manifest])
     cycle_step(cluster.pk)
     assert differences(cluster.pk) == []
 

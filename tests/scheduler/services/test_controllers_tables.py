@@ -14,7 +14,7 @@ from scheduler.models import Event, KubeObject, Pod, UnitedDeployment
 from scheduler.services.loading.imports import cluster_import, rollout_create
 from scheduler.services.writing.projection import differences
 from tests.engine.workload_world import a_united_deployment, a_workload
-from tests.scheduler.builders import a_cluster
+from tests.scheduler.builders import a_cluster, store_unchecked
 from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.above_the_store]
@@ -97,7 +97,7 @@ def test_what_went_with_its_owner_is_no_fault_of_whoever_deletes_both(cluster):
 @pytest.mark.parametrize("length", [253, 240, 59])
 def test_names_as_long_as_can_be_lead_to_names_that_can_be(cluster, kind, length):
     """Columns are as wide as names; what would be too long a name is refused, and told."""
-    services.objects_apply(cluster.pk, [a_workload(kind, 1, name="x" * length)])
+    store_unchecked(cluster.pk, [a_workload(kind, 1, name="x" * length)])
     run(cluster.pk, 3)
     for table in (Pod, KubeObject):
         for name in table.objects.filter(cluster=cluster).values_list("name", flat=True):

@@ -41,6 +41,7 @@ pytestmark = pytest.mark.above_the_store
 
 stored = pytest.mark.django_db
 HIGH = a_pod("high", cpu="3", priority=9)
+CRITICAL = a_pod("high", cpu="3", priorityClassName="system-node-critical")
 FULL = [a_node("n1"), a_pod("low", cpu="3", nodeName="n1")]
 NOT_READY = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
 NO_EXECUTE = {"spec": {"taints": [{"key": "repair", "effect": "NoExecute"}]}}
@@ -120,11 +121,11 @@ def test_a_job_that_loses_its_pod_is_called_failed(simulate, capsys):
     template = merge_patch(a_template(cpu="3"), {"spec": {"restartPolicy": "Never"}})
     objects = [a_node("n1"), {"apiVersion": "batch/v1", **a_workload("Job", template=template, backoffLimit=0)}]
     failure = "The Job has failed (BackoffLimitExceeded)."
-    assert failure in simulate(objects, steps=[{"at": "10s", "action": "add", "object": HIGH}])
+    assert failure in simulate(objects, steps=[{"at": "10s", "action": "add", "object": CRITICAL}])
     cluster = create(*objects, settings=Settings(controllers=True))
     play(capsys, cluster)
     before = read_state(cluster)
-    services.objects_apply(cluster.pk, [HIGH])
+    services.objects_apply(cluster.pk, [CRITICAL])
     play(capsys, cluster)
     result = compare_states(before, read_state(cluster))
     assert (result.verdict, result.workloads[0].cause) == ("fails", failure)

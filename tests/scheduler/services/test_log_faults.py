@@ -24,7 +24,9 @@ PAGES = ("", "late-frame.json?lanes=1", "queue/", "pods/default/web/", "nodes/sm
 @pytest.fixture
 def cluster():
     cluster = services.cluster_create("test", [a_node("small", cpu="1"), a_pod("web", cpu="4")])
-    services.objects_apply(cluster.pk, [a_node("replaced", cpu="8"), a_pod("urgent", priority=9)])
+    services.objects_apply(
+        cluster.pk, [a_node("replaced", cpu="8"), a_pod("urgent", priorityClassName="system-node-critical")]
+    )
     return cluster
 
 

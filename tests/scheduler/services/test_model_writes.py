@@ -126,10 +126,10 @@ def test_a_united_deployment_spreads_over_the_zones_and_scales():
 
 
 def test_objects_are_created_from_manifests_and_as_copies(cluster, node):
-    manifest = a_pod("given", namespace="shop")
+    manifest = a_pod("given", namespace="kube-system")
     pod = Pod.objects.create(cluster=cluster, manifest=manifest, milli_cpu=0)
-    assert (pod.key, pod.milli_cpu, pod.queue) == ("shop/given", 0, "active")
-    assert manifest == a_pod("given", namespace="shop")
+    assert (pod.key, pod.milli_cpu, pod.queue) == ("kube-system/given", 0, "active")
+    assert manifest == a_pod("given", namespace="kube-system")
     high = KubeObject.objects.create(cluster=cluster, kind="PriorityClass", name="high", manifest={"value": 9})
     assert high.object_key == ("PriorityClass", "", "high")
     save(node, id=None, name="copy")
@@ -421,7 +421,7 @@ def test_update_or_create_locks_the_cluster_before_the_row(cluster):
     [
         (KubeObject, {"kind": "PriorityClass"}, {"value": 5}),
         (KubeObject, {"kind": "Deployment"}, {"spec": a_deployment()["spec"]}),
-        (KubeObject, {"kind": "Service", "namespace": "shop"}, {"spec": {"ports": [{"port": 80}]}}),
+        (KubeObject, {"kind": "Service", "namespace": "kube-system"}, {"spec": {"ports": [{"port": 80}]}}),
         (Node, {}, {"spec": {"taints": [TAINT]}}),
         (Node, {}, a_node("x")),
         (Pod, {}, {"spec": {"nodeSelector": {}}}),

@@ -21,7 +21,7 @@ steps:
     apiVersion: v1
     kind: Pod
     metadata: {name: rush, namespace: default}
-    spec: {containers: [{name: main, resources: {requests: {cpu: 500m}}}]}
+    spec: {containers: [{name: main, image: a, resources: {requests: {cpu: 500m}}}]}
   repeat: {count: 3, every: 500ms}
 - at: 5s
   action: cordon
@@ -112,7 +112,8 @@ class TestInACluster:
     def test_pods_of_one_moment_come_a_microsecond_apart_in_file_order(self):
         cluster = a_cluster(pods=0, bound=0)
         pod = (
-            "- at: 1s\n  object:\n    kind: Pod\n    metadata: {{name: {}}}\n    spec: {{containers: [{{name: c}}]}}\n"
+            "- at: 1s\n  object:\n    kind: Pod\n    metadata: {{name: {}}}\n"
+            "    spec: {{containers: [{{name: c, image: c}}]}}\n"
         )
         scenario_load(cluster.pk, read_scenario("s.yaml", pod.format("b") + pod.format("a")))
         clock_advance(cluster.pk, cluster.start_us + 2_000_000)

@@ -131,13 +131,6 @@ def test_an_invalid_manifest_names_its_field_and_stops_all():
     assert not Pod.objects.filter(cluster=cluster, name="good").exists()
 
 
-def test_with_on_invalid_the_rest_is_taken():
-    cluster, told = a_cluster(pods=0), []
-    objects_apply(cluster.pk, [a_pod("bad", cpu="much"), a_pod("good")], on_invalid=lambda *fault: told.append(fault))
-    assert [index for index, _ in told] == [0]
-    assert Pod.objects.filter(cluster=cluster, name__in=["good", "bad"]).count() == 1
-
-
 def test_a_write_that_fails_half_way_leaves_neither_events_nor_a_spoiled_cache(monkeypatch):
     cluster = a_cluster()
     execute(cluster.pk, Schedule())

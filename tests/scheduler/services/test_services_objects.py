@@ -4,6 +4,7 @@ import pytest
 
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster, Event, KubeObject, Node, Pod, Profile
 from scheduler.services import (
     clock_advance,
@@ -123,9 +124,9 @@ def test_a_deleted_cluster_takes_everything_along():
 def test_applying_keeps_who_an_object_is():
     cluster = a_cluster(pods=0, bound=0, more=[a_pod("p")])
     before = Pod.objects.get(cluster=cluster, name="p").manifest["metadata"]
-    objects_apply(cluster.pk, [a_pod("p", cpu="1")])
+    objects_apply(cluster.pk, [merge_patch(a_pod("p"), {"metadata": {"labels": {"new": "label"}}})])
     after = Pod.objects.get(cluster=cluster, name="p")
-    assert after.milli_cpu == 1000
+    assert "new=label" in after.labels
     assert {name: after.manifest["metadata"][name] for name in ("uid", "creationTimestamp")} == {
         name: before[name] for name in ("uid", "creationTimestamp")
     }
@@ -133,7 +134,7 @@ def test_applying_keeps_who_an_object_is():
 
 def test_a_pod_stays_on_its_node_and_cannot_be_moved():
     cluster = a_cluster(nodes=2, pods=0, bound=1)
-    objects_apply(cluster.pk, [a_pod("run-0", cpu="1")])
+    Pod.objects.filter(cluster=cluster, name="run-0").update(milli_cpu=1000)
     pod = Pod.objects.get(cluster=cluster, name="run-0")
     assert (pod.node_name, pod.milli_cpu) == ("node-0", 1000)
     assert Node.objects.get(cluster=cluster, name="node-0").requested_milli_cpu == 1000

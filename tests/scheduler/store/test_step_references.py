@@ -111,11 +111,11 @@ def test_a_damaged_reference_is_an_unreadable_event(cluster):
         check_readable(cluster.pk)
 
 
-@pytest.mark.parametrize(("unread", "updates"), [({}, 1), ({"unread": "kept"}, 2)])
+@pytest.mark.parametrize(("unread", "updates"), [("", 1), ("kept", 2)])
 def test_a_later_edit_whose_change_is_made_already_changes_nothing(unread, updates):
     cluster, key = a_cluster(nodes=1, pods=0, bound=0), ("Node", "", "node-0")
-    patch(cluster, key, {"metadata": {"labels": {"a": "b"}} | ({"ownField": unread} if unread else {})})
+    patch(cluster, key, {"metadata": {"labels": {"a": "b"}} | ({"generateName": unread} if unread else {})})
     head = read_head(cluster)
     edit_start(cluster, partial(patch, cluster, key, {"metadata": {"labels": {"a": "b"}}}))
     assert Event.objects.filter(seq__gt=head, kind="ObjectUpdated").count() == updates
-    assert Cluster.objects.get().node_set.get().manifest["metadata"].get("ownField", {}) == unread
+    assert Cluster.objects.get().node_set.get().manifest["metadata"].get("generateName", "") == unread

@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefix
 NODE = merge_patch(a_node("a"), {"metadata": {"labels": {"pool": "web"}}})
 HIGH = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "high"}, "value": 5}
 CHANGES = {
-    "relabel": (lambda pk: services.objects_apply(pk, [a_node("a")]), "would fit on no node", NODE),
+    "relabel": (lambda pk: services.objects_replace(pk, [a_node("a")]), "would fit on no node", NODE),
     "delete": (lambda pk: services.objects_delete(pk, [("PriorityClass", "", "high")]), "high is deleted", HIGH),
 }
 
@@ -29,7 +29,7 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
     commit, words, repair = CHANGES[change]
     cluster, web = services.cluster_create("test", [NODE, HIGH]), deployment("web", 1)
     web["spec"]["template"]["spec"] |= {"nodeSelector": {"pool": "web"}, "priorityClassName": "high"}
-    run_edit(cluster, services.objects_apply(cluster.pk, [web]))
+    run_edit(cluster, services.objects_replace(cluster.pk, [web]))
 
     def read_pages():
         compared = admin_client.get("/c/test/what-if/compare/?origin", follow=True).context["result"]
@@ -47,5 +47,5 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
     for answer in (output.getvalue(), admin_client.get("/api/v1/clusters/test/problems", headers=headers).text):
         assert "Problems cannot be ruled out" in answer
         assert words in answer
-    run_edit(cluster, services.objects_apply(cluster.pk, [repair]))
+    run_edit(cluster, services.objects_replace(cluster.pk, [repair]))
     assert read_pages() == ("ok", [])

@@ -16,7 +16,7 @@ from scheduler.what_if.tense import Tense
 from tests.dashboard.board.edits.editing import WEB, import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.diagnosis import objects as reported
-from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.builders import a_node, a_pod, store_unchecked
 from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.what_if import manifests as build
 
@@ -166,7 +166,7 @@ def test_a_preemptor_has_the_priority_that_the_edit_gave_it(tmp_path):
     objects = [a_node("a"), a_pod("p", cpu="4", nodeName="a"), a_pod("big", cpu="4"), build.priority_class("high", 9)]
     cluster = import_objects(tmp_path, objects)
     raised = {"priorityClassName": "high", "priority": 9}
-    services.objects_change(cluster.pk, [("Pod", "default", "big")], lambda old: old | {"spec": old["spec"] | raised})
+    store_unchecked(cluster.pk, [a_pod("big", cpu="4", **raised)])
     assert read_words(cluster)[0] == "`default/big` (priority 9) would **preempt** `default/p` (priority 0) on `a`."
 
 

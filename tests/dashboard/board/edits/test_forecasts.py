@@ -31,7 +31,7 @@ from tests.dashboard.board.edits.forecasting import begin_change, finish_run, fo
 from tests.dashboard.board.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
-from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.builders import a_node, a_pod, store_unchecked
 from tests.scheduler.playing import patch
 from tests.what_if import lifecycle_hooks as hooks
 from tests.what_if import manifests as build
@@ -347,7 +347,7 @@ def test_a_namespace_that_has_objects_is_not_assumed_to_be_created(tmp_path, adm
 def test_a_priority_that_only_reorders_the_queue_is_an_effect(name, heading):
     pods = [a_pod("first"), a_pod("second")]
     cluster = services.cluster_create("test", [a_node("a"), *pods])
-    patch(cluster, ("Pod", "default", name), {"spec": {"priority": 10}})
+    store_unchecked(cluster.pk, [a_pod(name, priority=10)])
     assert read_answer(cluster) == ("ok", heading)
 
 

@@ -9,7 +9,7 @@ from tests.dashboard.board.frames.fetching import fetch
 from tests.dashboard.board.picture.drawing import build_workload
 from tests.dashboard.board.status.status_line import read_sentence
 from tests.dashboard.board.table.reading import read_moves
-from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod, store_unchecked
 
 pytestmark = pytest.mark.django_db
 
@@ -67,7 +67,7 @@ def test_a_run_rests_on_a_waiting_pod_else_the_nodes_after_harm_else_the_last_pl
     cluster = a_cluster(1, 0, 0, "demo")
 
     def play_edit(*pods):
-        services.objects_apply(cluster.pk, pods)
+        store_unchecked(cluster.pk, pods)
         assert fetch(admin_client)["cycle"] is None
         play(cluster)
         return fetch(admin_client)

@@ -13,7 +13,7 @@ LAYOUTS = pytest.mark.parametrize("spare", [[], SPARE_NODES], ids=["rows", "pict
 
 def play_edit(client, cluster, *objects):
     """Return the frames of the edit's forecast and of its result."""
-    services.objects_apply(cluster.pk, objects)
+    services.objects_replace(cluster.pk, objects)
     forecast = fetch_late_frame(client, cluster.name)
     finish_run(cluster)
     return forecast, fetch_late_frame(client, cluster.name)

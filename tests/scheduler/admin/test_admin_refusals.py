@@ -1,4 +1,4 @@
-"""The admin saves what Kubernetes would refuse, with a warning, and saves a form that is sent twice once."""
+"""The admin refuses what Kubernetes would, and saves a form that is sent twice once."""
 
 import json
 
@@ -6,8 +6,17 @@ import pytest
 
 from scheduler.engine.objects import merge_patch
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
-from tests.scheduler.admin.admin_page import edited, list_warnings, log_in_with, opened, page, paste_objects, save
-from tests.scheduler.builders import a_cluster
+from tests.scheduler.admin.admin_page import (
+    edited,
+    errors,
+    list_warnings,
+    log_in_with,
+    opened,
+    page,
+    paste_objects,
+    save,
+)
+from tests.scheduler.builders import a_cluster, store_unchecked
 from tests.scheduler.playing import read_head
 from tests.sensitive import CANARY
 
@@ -44,11 +53,9 @@ def cluster():
         ([build_class(name, globalDefault=True) for name in ("first", "new")], "Only one default"),
     ],
 )
-def test_what_kubectl_refuses_is_saved_with_a_warning(admin_client, cluster, manifests, words):
-    (warning,) = list_warnings(paste_objects(admin_client, cluster, *manifests))
-    assert warning.startswith("Saved, but Kubernetes would refuse")
-    assert words in warning
-    assert Pod.objects.filter(name="new") or KubeObject.objects.filter(name="new")
+def test_what_kubectl_refuses_is_not_saved(admin_client, cluster, manifests, words):
+    assert words in errors(paste_objects(admin_client, cluster, *manifests)).as_text()
+    assert read_head(cluster) == cluster.seq
 
 
 def test_a_pod_may_use_a_class_that_is_saved_with_it(admin_client, cluster):
@@ -65,8 +72,8 @@ def test_no_unchanged_add_form_warns(admin_client, cluster, model):
 
 
 def test_an_old_fault_is_not_blamed_on_a_later_change(admin_client, cluster):
-    pod = Pod.objects.create(cluster=cluster, manifest=build_pod(containers=[{"name": "app"}]))
-    answer = save(admin_client, pod, labels=[("team", "a")])
+    store_unchecked(cluster.pk, [build_pod(containers=[{"name": "app"}])])
+    answer = save(admin_client, Pod.objects.get(name="new"), labels=[("team", "a")])
     assert (answer.status_code, list_warnings(answer)) == (302, [])
 
 
@@ -88,14 +95,14 @@ def test_a_default_outlasts_a_change_of_the_field_that_it_came_from(admin_client
     assert (answer.status_code, list_warnings(answer)) == (302, [])
 
 
-def test_a_warning_shows_no_masked_value(client, cluster):
+def test_a_refusal_shows_no_masked_value(client, cluster):
     secret = CONTAINER | {"env": [{"name": "OLD_NAME", "value": CANARY}], "workingDir": "/old"}
     pod = Pod.objects.create(cluster=cluster, manifest=build_pod(containers=[secret]))
     log_in_with(client, "change_pod", "view_cluster")
     (text,) = opened(client, page(Pod, "change", pod.pk))["manifest"]
-    (warning,) = list_warnings(save(client, pod, manifest=text.replace("/old", "/new")))
-    assert warning.startswith("Saved, but Kubernetes would refuse this change to Pod default/new")
-    assert CANARY not in warning
+    answer = save(client, pod, manifest=text.replace("/old", "/new"))
+    assert "A pod cannot change this" in errors(answer).as_text()
+    assert CANARY not in answer.text
 
 
 @pytest.mark.sweep
