@@ -176,6 +176,10 @@ class ManifestForm(ModelForm):
             return False
         return self.offer in ("", self.data.get("offer"))
 
+    @property
+    def is_offer_outdated(self) -> bool:
+        return not self.checking and self.data.get("offer", "") not in ("", self.offer)
+
     def full_clean(self) -> None:
         """Validate, then fill in the fields that the request left out: shown empty, the next save would erase them."""
         super().full_clean()

@@ -47,7 +47,7 @@ def _find_ownership(manifest: Manifest, stored: Manifest) -> Ownership:
     version = str(stored.get("apiVersion") or "")
     own: Manifest = next((manager.fields for manager in read_managers(stored) if manager.name == LAST_APPLIED), {})
     metadata = own.get("f:metadata", {})
-    kept = {f"f:{name}": {} for name in _SERVER_FIELDS}
+    kept = {f"f:{name}" for name in _SERVER_FIELDS}
     own = {key: fields for key, fields in own.items() if key != "f:status"}
     own["f:metadata"] = {key: fields for key, fields in metadata.items() if key not in kept}
     if version and manifest.get("apiVersion") not in (None, version):

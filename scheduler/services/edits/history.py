@@ -71,7 +71,7 @@ def _drop_apply_record(manifest: Manifest | None) -> Manifest:
     """Return the manifest without kubectl's annotation, which every apply changes."""
     annotations = get_nested(manifest, "metadata", "annotations")
     others = {name: text for name, text in annotations.items() if name != LAST_APPLIED}
-    return merge_patch(manifest, {"metadata": {"annotations": {LAST_APPLIED: None} if others else None}})
+    return merge_patch(manifest or {}, {"metadata": {"annotations": {LAST_APPLIED: None} if others else None}})
 
 
 def _load_events(cluster_id: int, key: ObjectKey) -> Sequence[Event]:
