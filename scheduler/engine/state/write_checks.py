@@ -22,6 +22,7 @@ from scheduler.engine.state.service_addresses import validate_addresses
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.validation.rules import forbidden, invalid_value
+from scheduler.engine.validation.structs.devices import find_device_changes
 from scheduler.engine.validation.structs.jobs import validate_uid_labels
 
 
@@ -60,6 +61,8 @@ def list_update_errors(
 ) -> list[Invalid]:
     """Return why the API server would refuse to replace `old` by `new`. A field that `new` lacks is being removed."""
     if not is_validated and (errors := list_change_errors(kind, old, new, is_resize=is_resize)):
+        return errors
+    if is_served and not is_validated and (errors := list(find_device_changes(kind, old, new))):
         return errors
     if kind == "Job" and is_served:  # an apply keeps these labels, even where what-if cannot tell who set them
         return list(validate_uid_labels(old, new))

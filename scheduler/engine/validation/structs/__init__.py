@@ -7,10 +7,20 @@ sensitive value. Source: the behavior of kubernetes v1.34, with which `scripts/c
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.schema import Struct
-from scheduler.engine.validation.structs import containers, jobs, others, pods, services, storage, volumes, workloads
+from scheduler.engine.validation.structs import (
+    containers,
+    devices,
+    jobs,
+    others,
+    pods,
+    services,
+    storage,
+    volumes,
+    workloads,
+)
 from scheduler.engine.validation.structs.decoding import list_parts
 
-_MODULES = (containers, jobs, others, pods, services, storage, volumes, workloads)
+_MODULES = (containers, devices, jobs, others, pods, services, storage, volumes, workloads)
 _RULES = {name: rules for module in _MODULES for name, rules in module.RULES.items()}
 
 

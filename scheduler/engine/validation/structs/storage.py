@@ -92,6 +92,11 @@ def _validate_topology_values(requirement: Manifest) -> Iterator[Invalid]:
     return unique("values", requirement.get("values", ()))
 
 
+def _validate_topologies(storage_class: Manifest) -> Iterator[Invalid]:
+    terms = storage_class.get("allowedTopologies", ())
+    return unique("allowedTopologies", [msgspec.json.encode(term, order="sorted").decode() for term in terms])
+
+
 def _check_provisioner(name: str) -> Complaints:
     return check_qualified_name(name.lower())
 
@@ -115,6 +120,7 @@ RULES = {
         volumeMode=_VOLUME_MODES,
     ),
     "StorageClass": Rules(
+        _validate_topologies,
         needs="provisioner",
         provisioner=_check_provisioner,
         reclaimPolicy=("", "Delete", "Retain"),
