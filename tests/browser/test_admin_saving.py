@@ -16,7 +16,7 @@ CLICK_TWICE = """(button) => {
 }"""
 
 
-def test_a_double_click_saves_once_and_the_drawer_shows_a_warning(visit, writer):
+def test_a_double_click_saves_once_and_the_drawer_shows_a_refusal(visit, writer):
     elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo"))
     visitor = visit().log_in()
     page = visitor.open("/admin/scheduler/pod/add/?cluster=demo")
@@ -31,7 +31,8 @@ def test_a_double_click_saves_once_and_the_drawer_shows_a_warning(visit, writer)
         "{apiVersion: v1, kind: Pod, metadata: {name: bare}, spec: {containers: [{name: a}]}}"
     )
     find_save(page).click()
-    expect(page.locator("[data-message]")).to_contain_text("Kubernetes would refuse Pod default/bare")
+    expect(page.get_by_text("Required value").locator("visible=true").first).to_be_visible()
+    assert elsewhere(Pod.objects.count) == 1
 
 
 def test_an_errors_line_number_selects_that_line(visit, writer):

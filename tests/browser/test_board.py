@@ -13,7 +13,7 @@ from tests.browser.board_page import PAINTED, board, lane
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE
 from tests.browser.pages import press_and_wait
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_cluster, a_node, a_pod, store_unchecked
 from tests.scheduler.execution.fake_cycle import HeldScoring
 
 
@@ -124,7 +124,7 @@ def test_an_edit_in_the_admin_shows_on_the_open_board(visit, cluster, writer):
 
 
 def test_a_change_replaces_the_verdicts_which_can_be_shown_again(visit, cluster):
-    elsewhere(services.objects_apply, cluster.pk, [a_pod("huge", cpu="64", priority=10)])
+    elsewhere(store_unchecked, cluster.pk, [a_pod("huge", cpu="64", priority=10)])
     elsewhere(services.cycle_step, cluster.pk)
     page = board(visit())
     row = page.locator(".rows-line[data-node=node-0]")

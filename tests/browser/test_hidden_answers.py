@@ -9,7 +9,7 @@ from tests.browser.conftest import elsewhere
 from tests.browser.looks import violations
 from tests.browser.pages import press_and_wait
 from tests.saved_runs import create_cluster, play
-from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.builders import a_node, a_pod, store_unchecked
 
 TITLES = """() => [...document.querySelectorAll('main [title], .foot [title]')]
   .filter((part) => part.checkVisibility()).map(({ title }) => title)"""
@@ -92,7 +92,7 @@ def test_a_reader_guesses_a_played_run_and_changes_nothing(visit):
         nodes = [a_node("a"), a_node("b"), a_node("small", cpu="1")]
         pods = [a_pod("tied", cpu="3"), a_pod("rest", cpu="3"), a_pod("huge", cpu="64")]
         cluster = play(create_cluster(*nodes, *pods))
-        services.objects_apply(
+        store_unchecked(
             cluster.pk, [a_pod("urgent", cpu="3", priority=10, nodeSelector={"kubernetes.io/hostname": "b"})]
         )
         return play(cluster)

@@ -10,7 +10,7 @@ from tests.browser.conftest import elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations
 from tests.browser.pages import press_and_wait
-from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.builders import a_cluster, a_pod, store_unchecked
 from tests.scheduler.run_stories import finish
 
 WATCH_BRICKS = """() => {
@@ -59,7 +59,7 @@ def test_the_tour_ends_on_its_nodes_and_each_entry_leads_to_its_steps(visit, wri
 
 def test_a_run_has_its_edit_in_the_headline_and_the_edit_its_table(visit, writer):
     cluster = elsewhere(a_cluster, 1, 0, 1, "demo")
-    elsewhere(services.objects_apply, cluster.pk, [a_pod("huge", cpu="9", priority=1), a_pod("small")])
+    elsewhere(store_unchecked, cluster.pk, [a_pod("huge", cpu="9", priority=1), a_pod("small")])
     page = open_board(visit, "demo")
     elsewhere(services.run_start, cluster.pk)  # no runner takes it up
     expect(page.locator("#status-sentence")).to_have_text("Added 2 pods. Running: 0 pods placed, 2 waiting.")

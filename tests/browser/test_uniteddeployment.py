@@ -69,13 +69,13 @@ def test_the_page_is_quiet_accessible_and_fits_a_phone(visit, running, query):
 
 
 def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running):
-    page = visit().open(ADDRESS)
+    page = visit().open(f"{ADDRESS}?tab=why")
     expect(page.get_by_role("heading", level=1)).to_have_text("shop/storefront has 8 of 8 replicas ready.")
     seq = elsewhere(services.execute, running.pk).last_seq
     replicas(page).fill("13")
     expect(planned(page, "elastic-pool")).to_have_text("1 → 6")
     expect(page.locator("#u-findings")).to_contain_text(re.compile("In subset elastic-pool, it needs .* cpu"))
-    expect(page).to_have_url(re.compile(r"\?replicas=13$"))
+    expect(page).to_have_url(re.compile(r"\?replicas=13&tab=why$"))
     click_and_load(page.locator("#u-split").get_by_role("link", name="1 → 6"))
     expect(page.get_by_role("group", name="elastic-pool: planned replicas")).to_contain_text("1 + 5")
     expect(planned(page, "elastic-pool")).to_have_text("1 → 6")
