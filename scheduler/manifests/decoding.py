@@ -70,7 +70,7 @@ def _check_field(content: Any, member: Field, holder: Struct, path: str, go_path
     elif member.container == "%":
         if not isinstance(content, dict):
             raise refuse(content, "v1.ResourceList" if item_type == "quantity" else f"map[string]{item_type}")
-        items = [(path, item) for item in content.values()]
+        items = [(path if member.struct else f"{path}[{key}]", item) for key, item in content.items()]
     for item_path, item in items:
         if item is None:
             continue

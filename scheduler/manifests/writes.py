@@ -23,6 +23,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import separate_arrival
 from scheduler.engine.state.object_quotas import check_object_quotas
 from scheduler.engine.state.policies import check_update, explain_refusal
+from scheduler.engine.validation.creation import check_template
 from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.manifests.admit import Admission, InvalidObject, kind_of, list_faults
 from scheduler.manifests.applying import apply_manifest
@@ -244,9 +245,10 @@ def check_fields(state: Simulation, manifest: Manifest, stored: Manifest | None)
     if stored is None or stored.get("apiVersion") != manifest.get("apiVersion"):
         check_api_version(state, manifest)
     if errors := list_decoding_errors(manifest, stored):
-        invalid = validate_manifest(kind_of(manifest), manifest)  # these name a wrong value more plainly
+        kind = kind_of(manifest)  # its own rules name a wrong value more plainly
+        invalid = validate_manifest(kind, manifest) or check_template(kind, copy_without_nulls(manifest))
         unknown = [error for error in errors if isinstance(error, UnknownField)]
-        raise InvalidObject([*unknown, *invalid] if invalid else errors)
+        raise_errors(manifest, [*unknown, *invalid] if invalid else errors)
 
 
 def _admit_new_object(

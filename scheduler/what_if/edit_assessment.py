@@ -169,7 +169,10 @@ class EditAssessment(Assessment):
         self.deleted |= {get_written_key(end) for end in ends if end.cause in ("completed", EXPIRED, "owner deleted")}
         self.lost = list_lost_nodes(run.after) - list_lost_nodes(run.before)
         written = (change for change in self.writes if isinstance(change, ObjectAdded | ObjectUpdated))
-        release = Release([change.manifest for change in written if get_written_key(change) in self.required])
+        homes = {("Namespace", "", key[1]) for key in self.required}
+        release = Release(
+            [one.manifest for one in written if (key := get_written_key(one)) in self.required or key in homes]
+        )
         self.collect(self._judge_nodes())
         self.collect(self._judge_cuts())
         self.collect(caveat for caveat in judge_rollouts(self, release) if caveat.code != "validation")

@@ -122,3 +122,8 @@ def test_the_engine_admits_a_manifest_without_a_uid():
     assert state.pod("default/limited").spec.containers[0].resources.requests == {"cpu": "64"}
     with pytest.raises(Invalid, match="quantit"):
         state.handle(CreateObject("Pod", a_pod("wrong", memory="1GB")))
+
+
+def test_a_wrong_quantity_in_a_template_is_named_by_its_resource(cluster):
+    with pytest.raises(Invalid, match=r"containers\[0\].resources.requests\[memory\]"):
+        services.objects_apply(cluster.pk, [build_deployment("web", resources={"requests": {"memory": "1GB"}})])

@@ -360,3 +360,15 @@ def test_a_warning_about_the_input_is_not_the_heading_of_an_edit(tmp_path):
     outcome = forecast_last(cluster).outcome
     assert outcome.heading == "The effect is unknown: the simulation lacks part of this cluster."
     assert "kubectl cluster-info dump" in outcome.details
+
+
+def test_a_namespace_that_the_edit_adds_is_not_missing(tmp_path):
+    names = ("default", "kube-system", "team")
+    *listed, added = ({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}} for name in names)
+    identity = {
+        "metadata": {"uid": "00000000-0000-4000-8000-000000000001", "creationTimestamp": "2026-01-01T00:00:00Z"}
+    }
+    cluster = import_objects(tmp_path, [build.node("a"), *(merge_patch(one, identity) for one in listed)])
+    web = merge_patch(build.deployment("web", 1), {"metadata": {"namespace": "team"}})
+    services.objects_apply(cluster.pk, [added, web])
+    assert read_answer(cluster)[0] == "ok"
