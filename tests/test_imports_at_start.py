@@ -27,4 +27,4 @@ def test_a_plain_cluster_needs_no_models_no_search_for_fixes_and_no_autoscaler_r
         "scheduler.fixes.search",
         "scheduler.what_if.run",
     }
-    assert [name for name in heavy if f"scheduler.{name}" in modules] == []
+    assert [name for name in heavy if name in modules] == []

@@ -33,6 +33,8 @@ def list_object_errors(kind: str, stored: KubernetesObject, manifest: Manifest |
     if not get_kind(kind).is_stored or get_controller(stored):
         return []
     errors = _list_errors(kind, msgspec.json.encode(manifest or stored))
+    if not errors:
+        return []
     if may_be_real(kind, stored):
         return [error for error in errors if _BAD_QUANTITY in error.message]
     return [error for error in errors if manifest or (kind, error.path) not in _UNTYPED]

@@ -13,6 +13,7 @@ from scheduler.analysis.object_errors import describe_object_errors
 from scheduler.diagnosis.invalid_objects import MAX_CHECKED
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
 from scheduler.selectors.past import as_of
@@ -55,8 +56,8 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
     may_be_refused = (request.end or cluster.refused_evictions) and not (pair or request.is_running)
     refusal = find_refusal(cluster, seq) if may_be_refused else None
     colours = load_run_colours(cluster.pk, seq)
-    errors = _load_errors(request, lines) if request.is_small else {}
-    with reveal_values(), store.reading(cluster.pk, seq) as state:  # no rule has a sensitive value
+
+    def present_lines(state: Simulation, errors: dict[ObjectKey, str]) -> tuple[WorkloadTable, bool]:
         facts = TableFacts(
             causes or {},
             explain_refusals(state, refusal) if refusal else {},
@@ -72,15 +73,14 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
         described = fork(pair.edited.after) if pair else state  # rules and causes must be of one moment
         return present_table(described, lines, facts), is_due and causes is None
 
-
-def _load_errors(request: TableRequest, lines: Sequence[WorkloadLine]) -> dict[ObjectKey, str]:
-    """Return why Kubernetes would refuse the lines' objects. Only if it would is the state masked, which is dear."""
-    with reveal_values(), store.reading(request.cluster.pk, request.seq) as state:
-        invalid = [line.owner for line in lines[:MAX_CHECKED] if describe_object_errors(state, line.owner)]
-    if not invalid:
-        return {}
-    with store.reading(request.cluster.pk, request.seq) as state:  # an error may quote a sensitive value
-        return {owner: describe_object_errors(state, owner) for owner in invalid}
+    with reveal_values(), store.reading(cluster.pk, seq) as state:  # no rule has a sensitive value
+        checked = lines[:MAX_CHECKED] if request.is_small else ()
+        if not (invalid := [line.owner for line in checked if describe_object_errors(state, line.owner)]):
+            return present_lines(state, {})
+    with store.reading(cluster.pk, seq) as state:  # an error may quote one, and masking is dear
+        errors = {owner: describe_object_errors(state, owner) for owner in invalid}
+    with reveal_values(), store.reading(cluster.pk, seq) as state:
+        return present_lines(state, errors)
 
 
 def _needs_causes(request: TableRequest) -> bool:

@@ -7,7 +7,6 @@ from typing import cast
 
 import msgspec
 
-from scheduler.engine.admission.subsets import list_workload_errors
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.adoption import adopt_and_release, compute_ownership, write_owner_references
@@ -67,7 +66,7 @@ def reconcile_united_deployment(state: SimulationState, key: ObjectKey, workload
         for reason in ("FailedFindSubsets", "Failed FindSubsets"):  # OpenKruise records both events
             record_event(state, key, "Warning", reason, str(error))
         raise ReconcileFailed(str(error)) from error
-    done = reconcile(ud, found, parse_injected_errors(workload.annotations), list_workload_errors)
+    done = _reconcile(ud, found, workload)
     _apply_result(state, key, ud, done)
     if done.error:
         raise ReconcileFailed(done.error)
@@ -85,7 +84,7 @@ def preview_reconcile(
     ud = united.decode(msgspec.to_builtins(workload))
     owners = owners_of(state, key[1])
     found = _observe(state, key, ud, compute_ownership(state, key, ud, owners), owners, at_us)
-    return ud, reconcile(ud, found, parse_injected_errors(workload.annotations), list_workload_errors)
+    return ud, _reconcile(ud, found, workload)
 
 
 def existing_subsets(state: SimulationState, key: ObjectKey, owners: Owners) -> tuple[ExistingSubset, ...]:
@@ -260,3 +259,9 @@ def _write_revisions(
             patch(state, REVISION_KIND, held, {"revision": one.number})
     for name in [one for one in known if one not in kept]:
         remove(state, REVISION_KIND, key[1], name, cause="history")
+
+
+def _reconcile(ud: united.UnitedDeployment, found: ObservedState, workload: UnitedDeployment) -> ReconcileResult:
+    from scheduler.engine.admission.subsets import list_workload_errors  # a cluster without one needs no write rules
+
+    return reconcile(ud, found, parse_injected_errors(workload.annotations), list_workload_errors)

@@ -55,7 +55,6 @@ from scheduler.engine.state.removal import orphan_dependents
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import keep_deletion
 from scheduler.engine.state.uids import renew_uid
-from scheduler.engine.state.write_checks import list_creation_errors
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 
 
@@ -83,6 +82,8 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
 
 def _admit(state: SimulationState, kind: str, manifest: Manifest) -> Manifest:
     """Return a manifest that has not passed admission with its defaults and identity. Raises Invalid."""
+    from scheduler.engine.state.write_checks import list_creation_errors  # most commands write nothing
+
     if errors := find_errors(kind, manifest):
         raise Invalid.combine(errors)
     admitted = admit(kind, manifest, build_admission_context(state))
