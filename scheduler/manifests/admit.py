@@ -1,10 +1,10 @@
-"""Admits manifests as the API server does: validates them, applies defaults and protects immutable fields."""
+"""Gives manifests their defaults and identity, with the lenient checks of an import. `writes.py` judges an edit."""
 
 from collections.abc import Sequence
 
 from scheduler.engine import objects
 from scheduler.engine.admission.admission import CONTEXT_KINDS, admit, admit_in_place, assign_identity
-from scheduler.engine.admission.updates import find_node_change, find_update_errors, keep_identity
+from scheduler.engine.admission.updates import find_node_change, keep_identity
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid, aggregate
@@ -53,18 +53,16 @@ class Admission:
             raise Invalid(f"{kind} {admitted['metadata']['name']} already exists", "metadata.name")
         return kind, self._identify_new(kind, admitted)
 
-    def apply(self, manifest: Manifest, *, recreates: bool = False) -> tuple[str, Manifest, bool]:
+    def apply(self, manifest: Manifest) -> tuple[str, Manifest, bool]:
         """Admit a new or updated object. Return its kind, its defaulted manifest, and whether it already exists.
 
-        With `recreates`, the update stands for a deletion and a creation, so immutable
-        fields may change. Raises `Invalid`.
+        Of the immutable fields, it checks only a pod's node. Raises `Invalid`.
         """
         kind, admitted = self._admit(manifest)
         existing = self._existing(kind, admitted)
         if existing is None:
             return kind, self._identify_new(kind, admitted), False
-        errors = find_node_change(existing, admitted) if recreates else find_update_errors(kind, existing, admitted)
-        if errors:
+        if errors := find_node_change(existing, admitted):
             raise InvalidObject(errors)
         admitted |= keep_identity(existing, admitted)
         return kind, admitted, True

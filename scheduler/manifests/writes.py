@@ -170,7 +170,7 @@ def admit_write(
         return Admitted(kind, admitted, None, needs_initializing(manifest))
     if sent == stored:
         return Admitted(kind, stored, stored)
-    _, admitted, _ = Admission(state).apply(sent, recreates=True)
+    _, admitted, _ = Admission(state).apply(sent)
     if verb is Verb.RECREATE:
         validate_creation(state, kind, admitted, stored)
     elif not served:
