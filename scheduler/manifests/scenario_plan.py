@@ -27,7 +27,7 @@ from scheduler.manifests.write_validation import (
     validate_creation,
     validate_stored_update,
 )
-from scheduler.manifests.writes import check_fields, unmask_manifest
+from scheduler.manifests.writes import check_fields, drop_ignored_fields, unmask_manifest
 
 _CONTEXT_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "ServiceAccount")
 Stored = Callable[[ObjectKey], Manifest | None]
@@ -78,7 +78,7 @@ class _Plan:
         arrives = key[0] == "Pod" and step.action == "add"
         at_us = max(at_us, self._last_us + (arrives or not self.steps))
         try:
-            step = self._unmask(step, action, key)
+            step = self._prepare_step(step, action, key)
             self._made[key] = self._predict_manifest(at_us, step, action, key)
         except InvalidObject as invalid:
             for error in invalid.faults:
@@ -97,10 +97,13 @@ class _Plan:
         """Return the object's manifest after the steps planned so far, or None if it does not exist then."""
         return self._made[key] if key in self._made else self._stored(key)
 
-    def _unmask(self, step: Step, action: Action, key: ObjectKey) -> Step:
+    def _prepare_step(self, step: Step, action: Action, key: ObjectKey) -> Step:
+        """Return the step with its masked values restored, and without what the API server would drop."""
         if not self._file.is_strict or action.takes == "name":
             return step
         manifest = unmask_manifest(step.manifest, None if step.action == "add" else self._get_manifest(key))
+        if action.takes == "manifest":
+            manifest = drop_ignored_fields(self._state, manifest)
         return step if manifest is step.manifest else replace(step, manifest=manifest)
 
     def _predict_manifest(self, at_us: int, step: Step, action: Action, key: ObjectKey) -> Manifest | None:
