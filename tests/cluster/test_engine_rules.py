@@ -16,7 +16,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
-from scheduler.services.resources.objects import apply_manifests
+from scheduler.manifests.writes import Verb, write_manifests
 from tests.agreement.change_cases import build_autoscaler
 from tests.cluster.control_plane import CONTROLLERS, ApiError
 from tests.what_if.admission_objects import policy
@@ -97,7 +97,7 @@ def simulate(name, case, *, grace_periods):
     settings = Settings(controllers=True, grace_periods=grace_periods)
     state = load_simulation([node("a"), node("b"), place(case.workload, name)], {}, settings=settings)
     play_to_end(state, 1000)
-    apply_manifests(state, [place(rule, name) for rule in case.rules])
+    write_manifests(state, [place(rule, name) for rule in case.rules], Verb.REPLACE)
     pod, refusal = next(iter(state.pods.values())), ""
     if case.change == EVICT:
         state.handle(DrainNodes((pod.node_name,), grace_seconds=OWN_GRACE_PERIOD, order=(pod.key,)))
@@ -105,7 +105,7 @@ def simulate(name, case, *, grace_periods):
         state.handle(DeleteObject("Pod", name, pod.name))
     else:
         try:
-            apply_manifests(state, [place(case.change, name)])
+            write_manifests(state, [place(case.change, name)], Verb.REPLACE)
         except Invalid as error:
             refusal = str(error)
     play_to_end(state, 1000)
