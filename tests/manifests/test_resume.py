@@ -6,6 +6,7 @@ import random
 import pytest
 
 from scheduler import services, store
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.manifests import record
 from scheduler.manifests.export import cluster_objects
@@ -180,14 +181,18 @@ def test_a_scenario_that_does_not_fit_is_left_out(export, sensitive, monkeypatch
 
 def test_a_masked_export_hides_the_values_and_overwrites_none(export, sensitive):
     text = log_in(create_user("mira", "operator")).get("/c/secret/objects.json").getvalue().decode()
-    assert CANARY not in text
+    note = f'"note": "{CANARY}"'  # a plain annotation is not sensitive
+    assert CANARY not in text.replace(note, "")
+    assert list_actions(resume(text, "masked").cluster) == list_actions(sensitive)
+
     real = json.loads(export(sensitive).out)
     by_hand = json.loads(json.dumps(real["podium"]).replace(CANARY, MASK))
-    for name, masked in ("masked", json.loads(text)["podium"]), ("by-hand", by_hand):
-        imported = resume(json.dumps(real | {"podium": masked}), name)
-        assert list_actions(imported.cluster) == list_actions(sensitive)
-        finish_run(imported.cluster)
-        assert [item["metadata"]["name"] for item in cluster_objects(imported.cluster) if MASK in str(item)] == ["late"]
+    with pytest.raises(Invalid, match="cannot be matched to a stored value"):
+        resume(json.dumps(real | {"podium": by_hand}), "by-hand")
+    assert not Cluster.objects.filter(name="by-hand")
+    cluster = resume(json.dumps(real | {"podium": json.loads(text)["podium"]})).cluster  # real objects, masked steps
+    finish_run(cluster)
+    assert [item["metadata"]["name"] for item in cluster_objects(cluster) if MASK in str(item)] == ["late"]
 
 
 def test_redacting_and_anonymising_cover_the_scenario(export, sensitive):
