@@ -32,7 +32,10 @@ def list_object_errors(kind: str, stored: KubernetesObject, manifest: Manifest |
     """
     if not get_kind(kind).is_stored or get_controller(stored):
         return []
-    errors = _list_errors(kind, msgspec.json.encode(manifest or stored))
+    judged = stored
+    if get_kind(kind).is_workload and getattr(stored, "status", None):  # it changes with every step, and has no rules
+        judged = msgspec.structs.replace(stored, status=None)
+    errors = _list_errors(kind, msgspec.json.encode(manifest or judged))
     if not errors:
         return []
     if may_be_real(kind, stored):
