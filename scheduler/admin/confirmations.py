@@ -1,7 +1,7 @@
 """Holds a confirmation to the state that its page showed, in the admin and on the dashboard.
 
 A page puts `digest_facts` of what it shows into the hidden field `seen`. Its POST gathers the same facts again inside
-`hold_clusters`, and writes only unless `is_outdated`. The facts must have no value that is masked for the user, who
+`hold_clusters`, and writes unless `is_outdated`. The facts must have no value that is masked for the user, who
 could otherwise test guesses against the digest.
 """
 

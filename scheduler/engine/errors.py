@@ -9,9 +9,10 @@ PodiumError
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import chain
+from typing import Any
 
 
 class PodiumError(Exception):
@@ -99,6 +100,15 @@ class PluginError(PodiumError):
 
     hook = ""
     plugin = ""  # the plugin whose name begins the message, if one does
+
+
+def list_added_errors(
+    judge: Callable[[dict[str, Any]], list[Invalid]], manifest: dict[str, Any], original: dict[str, Any] | None
+) -> list[Invalid]:
+    """Return the errors that `judge` finds in the manifest, without those that it also finds in the `original`."""
+    errors = judge(manifest)
+    inherited = set(map(str, judge(original))) if errors and original else ()
+    return [error for error in errors if str(error) not in inherited]
 
 
 def aggregate(errors: Iterable[Invalid | str]) -> str:

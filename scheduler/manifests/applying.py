@@ -15,7 +15,7 @@ _MAX_RECORD_BYTES = 128 << 10  # half of what all annotations may have
 
 
 def apply_manifest(manifest: Manifest, stored: Manifest | None) -> Manifest:
-    """Return the object after the apply. An omitted field stays, unless the last apply set it, and a null removes one.
+    """Return the object after the apply. An omitted field stays, unless the last apply set it.
 
     A status is merged too, because no kubelet is there to write a node's. Omitting it removes nothing.
     """

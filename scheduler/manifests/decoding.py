@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, list_added_errors
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.schema import Field, Struct, find_struct, has_type
 from scheduler.engine.values import quantity
@@ -22,11 +22,7 @@ def decode_fields(manifest: Manifest) -> list[str]:
 
 def list_decoding_errors(manifest: Manifest, stored: Manifest | None) -> list[Invalid]:
     """Return the errors of a strict decoder, except those that `stored` has too."""
-    errors = _list_errors(manifest)
-    if errors and stored:
-        inherited = set(map(str, _list_errors(stored)))
-        errors = [error for error in errors if str(error) not in inherited]
-    return [*refused_fields(manifest, stored), *errors]
+    return [*refused_fields(manifest, stored), *list_added_errors(_list_errors, manifest, stored)]
 
 
 def _list_errors(manifest: Manifest) -> list[Invalid]:

@@ -1,10 +1,11 @@
 """Validates the manifest of an edit as the API server would. `writes.py` has the other steps of a write."""
 
 from collections.abc import Sequence
+from functools import partial
 
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.admission.writes import fill_pull_policies, list_manifest_errors
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, list_added_errors
 from scheduler.engine.objects import copy_without_nulls, key_of
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
 from scheduler.engine.objects.rebase import rebase_change
@@ -23,7 +24,6 @@ from scheduler.manifests.kinds import API_VERSIONS, describe_wrong_kind, why_ign
 class NamespaceMissing(Invalid):
     def __init__(self, namespace: str) -> None:
         super().__init__(f'namespace "{namespace[:100]}" not found. Add it first.', "metadata.namespace")
-        self.namespace = namespace
 
 
 def raise_errors(manifest: Manifest, errors: Sequence[Invalid]) -> None:
@@ -51,11 +51,8 @@ def validate_creation(state: Simulation, kind: str, manifest: Manifest, original
 
     The errors of the stored `original`, of which it is a copy, do not count.
     """
-    errors = list_creation_errors(state, kind, manifest, is_served=True)
-    if errors and original:
-        inherited = set(map(str, list_creation_errors(state, kind, original, is_served=True)))
-        errors = [error for error in errors if str(error) not in inherited]
-    raise_errors(manifest, errors)
+    judge = partial(list_creation_errors, state, kind, is_served=True)
+    raise_errors(manifest, list_added_errors(judge, manifest, original))
 
 
 def check_namespace(state: Simulation, kind: str, manifest: Manifest) -> None:

@@ -1,12 +1,13 @@
-"""The one path of every edit of an object: unmask, merge, default, validate, admit and commit.
+"""The path of an edit of an object: unmask, merge, default, validate, admit and commit.
 
-Only imports and mirrors skip it. `admit_write` changes nothing, and `commit_write` then makes the change.
+`admit_write` changes nothing, and a `Writer` then makes the change.
 """
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from enum import Enum, auto
+from functools import partial
 from typing import Any, NamedTuple
 
 import msgspec
@@ -14,7 +15,7 @@ import msgspec
 from scheduler.engine.admission.pod_resources import default_requests
 from scheduler.engine.commands import AddObject, Command, CreateObject, InitializeObjects, UpdateObject
 from scheduler.engine.controllers.initialization import needs_initializing
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, list_added_errors
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, copy_without_nulls, decode, key_of
 from scheduler.engine.objects.base import Manifest
@@ -110,9 +111,13 @@ class Writer:
         return self.commit(admit_write(self._state, manifest, verb))
 
     def commit(self, write: Admitted) -> Admitted:
-        if self._keeps_order and write.kind == "Pod" and write.stored is None:
-            separate_arrival(self._state)
-        self._events += commit_write(self._state, write)
+        """Make an admitted write, unless it changes nothing."""
+        if write.stored is None:
+            if self._keeps_order and write.kind == "Pod":
+                separate_arrival(self._state)
+            self._events += self._state.handle(CreateObject(write.kind, write.manifest))
+        elif write.manifest != write.stored:
+            self._events += self._state.handle(UpdateObject(write.kind, write.manifest))
         if write.needs_initializing:
             self._uninitialized.append(write.key)
         return write
@@ -178,13 +183,6 @@ def admit_write(
     check_update(state, kind, admitted, stored)
     check_object_quotas(state, kind, admitted)
     return Admitted(kind, admitted, stored)
-
-
-def commit_write(state: Simulation, write: Admitted) -> list[Event]:
-    """Make an admitted write, and return its events. There are none if it changes nothing."""
-    if write.stored is None:
-        return state.handle(CreateObject(write.kind, write.manifest))
-    return [] if write.manifest == write.stored else state.handle(UpdateObject(write.kind, write.manifest))
 
 
 def admit_command(
@@ -258,7 +256,7 @@ def _admit_new_object(
     manifest: Manifest = copy_without_nulls(sent)
     admission = Admission(state, prepared=True)
     if kind == "Pod":
-        _check_pod_types(manifest, original)
+        _prepare_pod(manifest, original)
         _check_home(state, kind, manifest, original)
         admitted = admission.admit_new(manifest)
         validate_creation(state, kind, admitted, original)
@@ -275,16 +273,12 @@ def _check_home(state: Simulation, kind: str, manifest: Manifest, original: Mani
         check_namespace(state, kind, manifest)
 
 
-def _check_pod_types(pod: Manifest, original: Manifest | None) -> None:
-    """Raise `Invalid` unless the pod can get its defaults. It gets its default requests, whose errors count too."""
+def _prepare_pod(pod: Manifest, original: Manifest | None) -> None:
+    """Give a pod its default requests in place, and raise `Invalid` unless it can then get its other defaults."""
     with suppress(msgspec.ValidationError, RecursionError):
         decode("Pod", pod)
         default_requests(pod.get("spec", {}))
-    errors = validate_manifest("Pod", pod, null_free=True)
-    if errors and original:
-        inherited = set(map(str, validate_manifest("Pod", original)))
-        errors = [error for error in errors if str(error) not in inherited]
-    raise_errors(pod, errors)
+    raise_errors(pod, list_added_errors(partial(validate_manifest, "Pod"), pod, original))
 
 
 def _check_new_object(state: Simulation, kind: str, admitted: Manifest) -> None:

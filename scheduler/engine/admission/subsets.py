@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import msgspec
 
 from scheduler.engine.admission.writes import find_new_errors, list_manifest_errors
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, list_added_errors
 from scheduler.engine.objects import copy_without_nulls, merge_patch
 from scheduler.engine.objects.base import Manifest, get_nested
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, REDACTED_VALUE
@@ -47,9 +47,8 @@ def list_subset_errors(manifest: Manifest, stored: Manifest | None = None) -> li
 
     The paths are those of the UnitedDeployment. An error that the `stored` one has too does not count.
     """
-    errors = {str(error): error for error in _find_subset_errors(manifest)}
-    known = set(map(str, _find_subset_errors(stored))) if errors and stored else ()
-    return [error for text, error in errors.items() if text not in known]
+    errors = list_added_errors(lambda one: list(_find_subset_errors(one)), manifest, stored)
+    return list({str(error): error for error in errors}.values())
 
 
 def _select_judged_fields(workload: Manifest) -> Manifest:

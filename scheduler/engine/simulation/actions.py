@@ -19,7 +19,7 @@ from scheduler.engine.commands import (
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.deletions import name_deleter
 from scheduler.engine.controllers.initialization import initialize_objects
-from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.errors import Invalid, Refused, list_added_errors
 from scheduler.engine.objects import (
     KubernetesObject,
     Node,
@@ -149,11 +149,7 @@ def _prepare_edit(state: SimulationState, step: ScenarioStep) -> _Effect:
 
 def check_edit(kind: str, before: Manifest, after: Manifest) -> None:
     """Raise Invalid for the errors that an edit adds. A dry run's manifests are partial, so they may have others."""
-    errors = find_errors(kind, after)
-    if not errors:
-        return
-    earlier = set(map(str, find_errors(kind, before)))
-    if added := [error for error in errors if str(error) not in earlier]:
+    if added := list_added_errors(partial(find_errors, kind), after, before):
         raise Invalid.combine(added)
 
 
