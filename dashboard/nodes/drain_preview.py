@@ -3,7 +3,9 @@
 from dataclasses import dataclass, field, replace
 
 from dashboard.common.formatting import count
-from scheduler.engine.commands import AT_ONCE_IF_READY, DeleteNodes, DrainNodes
+from scheduler.engine.commands import OWN_GRACE_PERIOD as AT_ONCE_IF_READY
+from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import DrainNodes as DeleteNodes
 from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import DAEMON, PodEviction

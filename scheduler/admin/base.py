@@ -222,8 +222,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
     def delete_rows(self, request: HttpRequest, cluster_id: int, rows: list[Any]) -> None:
         """Delete objects of one cluster in a single commit."""
         keys = [self.key_of(row) for row in rows]
-        forces = all(kind == "Pod" for kind, _, _ in keys)  # only the confirmation for pods warns of that
-        committed = objects_delete(cluster_id, keys, actor_of(request), requeues=False, forces=forces)
+        committed = objects_delete(cluster_id, keys, actor_of(request))
         record_commit(request, cluster_id, committed)
 
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:

@@ -18,7 +18,9 @@ from scheduler.admin.moments import mark_as_asking
 from scheduler.admin.node_taints import explain_taint_override
 from scheduler.admin.past_tables import read_shown_state
 from scheduler.admin.undoing import record_commit
-from scheduler.engine.commands import AT_ONCE_IF_READY, DeleteNodes, DrainNodes
+from scheduler.engine.commands import OWN_GRACE_PERIOD as AT_ONCE_IF_READY
+from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import DrainNodes as DeleteNodes
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Taint, merge_patch

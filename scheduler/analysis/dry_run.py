@@ -2,11 +2,11 @@
 
 from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Iterable
-from functools import partial
+from functools import cache, partial
 
 from msgspec.structs import replace
 
-from scheduler.analysis.settling import Ending, Timer, follows_change, wait_until_settled
+from scheduler.analysis.settling import Ending, follows_change, wait_until_settled
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import ActivatePods, Command
 from scheduler.engine.cycle.decision import Decision
@@ -122,12 +122,11 @@ class SettlingRun(DryRun):
         super().__init__(simulation, autoscalers=autoscalers)
         self.max_steps, self._steps_taken, self._stop = max_steps, 0, stop
         self.hopeless: Collection[str] = ()
-        self.unawaited: Collection[ObjectKey] = ()  # the controllers whose timers `settle` leaves running
         self.is_out_of_time = False  # it was cut short by a wait beyond the horizon, and not by its budget
 
     def settle(self) -> None:
         """Run to the end, then retry unschedulable pods, until a retry changes nothing."""
-        ending, retried = Ending(self.after, self._is_watched), None
+        ending, retried = Ending(self.after, follows_change), None
         while not self.is_exhausted:
             self._drive(ending.find_next_us)
             changes = len(self.created), len(self.deleted), len(self.bound)
@@ -139,9 +138,6 @@ class SettlingRun(DryRun):
                 break
         if self.outcome is RunOutcome.IDLE and ending.is_out_of_time:
             self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
-
-    def _is_watched(self, timer: Timer) -> bool:
-        return follows_change(timer) and timer.key not in self.unawaited
 
     def wait_until(self, at_us: int) -> None:
         """Schedule and reconcile until this virtual time."""
@@ -177,7 +173,16 @@ class SettlingRun(DryRun):
 
 
 def dry_run(simulation: Simulation, commands: Iterable[Command], budget: Budget = DEFAULT_BUDGET) -> DryRun:
-    """Apply the commands to a fork and run it until it settles. Check `is_exhausted` before trusting the result."""
-    run = DryRun(simulation, commands)
-    run.run_until(budget=budget)
+    """Apply the commands to a fork and run it until it settles. Check `is_exhausted` before trusting the result.
+
+    As in Run, the controllers start once one has something to do.
+    """
+    from scheduler.analysis.stepping import ControllerStarter, examine_snapshot  # which builds on dry runs
+
+    run, facts = DryRun(simulation, commands), cache(partial(examine_snapshot, simulation))
+    starter, driver = ControllerStarter(lambda _: facts()), Driver(run.after, wait=wait_until_settled)
+    run._record(starter.follow_step(run.after, ()))
+    for events in driver.iterate_steps(budget=budget):
+        run._record([*events, *starter.follow_step(run.after, events)])
+    run.outcome = driver.outcome
     return run

@@ -3,8 +3,6 @@
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from msgspec.structs import replace
-
 from scheduler.analysis.dry_run import DryRun, SettlingRun
 from scheduler.analysis.operators import plan_unapplied
 from scheduler.analysis.reconcile_errors import find_reconcile_error
@@ -41,7 +39,7 @@ def initialize_unapplied(
     Policies(simulation, set(keys)).keep_reported_usage()
     forbidden = find_forbidden(simulation, keys)
     for key in forbidden:
-        simulation.handle(DeleteObject(*key))
+        simulation.handle(DeleteObject(*key, is_requeued=True))
     if not ephemeral_claims:
         keys = [
             key for key in keys if not isinstance(pod := simulation.cluster.get(*key), Pod) or pod.spec.resource_claims
@@ -143,15 +141,7 @@ def settle_workloads(
     if resume:
         resume(created)
     run = SettlingRun(created, max_steps=steps, stop=stop)
-    if resume:
-        _settle_in_real_time(run)
-    else:
-        run.settle()
-    return run
-
-
-def _settle_in_real_time(run: SettlingRun) -> None:
-    state, given = run.after, run.after.settings.grace_periods
-    state.settings, state.stops_at_once = state.settings.default_grace_periods(True), False
+    run.after.ignores_deadlines = not resume
     run.settle()
-    state.settings, state.stops_at_once = replace(state.settings, grace_periods=given), True
+    run.after.ignores_deadlines = True
+    return run

@@ -5,7 +5,7 @@ from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.nodes import list_unblocked_drains
+from scheduler.engine.state.draining import list_unblocked_drains
 from scheduler.engine.state.stopping import is_orphaned
 
 DRAIN_FAILURE = "gave up on a pod that had more than one disruption budget, or that a policy protected."

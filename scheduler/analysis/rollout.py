@@ -107,7 +107,7 @@ def simulate_rollout(
     before = get_pod_subsets(simulation, key)
     nodes = {name: simulation.pods[name].node_name for name in before}
     run = SettlingRun(simulation, max_steps=_MAX_STEPS, autoscalers=True)
-    run.after.stops_at_once = simulation.stops_at_once  # as in Run, a replacement finds its predecessor on the node
+    run.after.ignores_deadlines = simulation.ignores_deadlines
     try:
         run.apply([UpdateObject(key[0], manifest)])
         run.settle()

@@ -37,8 +37,8 @@ from scheduler.engine.simulation.driver import Budget, Driver, is_controller_due
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
+from scheduler.engine.state.draining import list_unblocked_drains
 from scheduler.engine.state.job_status import find_expiry_us
-from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.policies import QUOTA_RELEASE_US
@@ -327,6 +327,8 @@ def _iterate_node_timers(state: Simulation) -> Iterator[Timer]:
     timers = state.node_timers
     if timers.check_us is not None:
         yield Timer(timers.check_us, "check")
+    for node in timers.drains.ends:
+        yield Timer(timers.drains.ends.get_due_us(node) or 0, "drain", ("Node", "", timers.drains.turns[node].rest[0]))
     for pod in timers.stops:
         yield Timer(timers.stops.get_due_us(pod) or 0, "stop", _get_pod_key(pod), pod in timers.repeating)
     for pod in timers.evictions:
@@ -384,7 +386,6 @@ def _try_failed_controllers(state: Simulation, timers: list[Timer]) -> Iterator[
         deletions_us = filter(None, (parse_time(pod.metadata.deletion_timestamp) for pod in pods))
         release_us = max(deletions_us, default=0) + QUOTA_RELEASE_US + 1
         trial.clock.now_us = max(timer.due_us, min(release_us, state.now_us + MAX_WAIT_SECONDS * SECOND_US))
-        trial.stops_at_once = state.stops_at_once
         pod_count = len(trial.pods)
         reconcile(trial, timer.key)
         yield timer._replace(repeats=timer.key in trial.work.failures and len(trial.pods) <= pod_count)

@@ -36,9 +36,9 @@ from scheduler.engine.simulation.dispatch import iterate_due
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.deadlines import passes_deadline
+from scheduler.engine.state.draining import list_unblocked_drains
 from scheduler.engine.state.families import get_families
 from scheduler.engine.state.listing import omits_nodes
-from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER

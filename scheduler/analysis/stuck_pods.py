@@ -6,7 +6,7 @@ from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.pods import DELETION_CAUSE, is_stopping
-from scheduler.engine.state.nodes import list_stuck_pods
+from scheduler.engine.state.draining import list_stuck_pods
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import describe_node_failure, never_stops
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
+from msgspec.structs import replace
+
 from scheduler.conformance.cycles import override_profiles
 from scheduler.conformance.sequence import (
     add_pending_pod,
@@ -28,7 +30,9 @@ def run_adaptive_vector(vector: Manifest) -> Manifest:
 
 class _Replay:
     def __init__(self, vector: Manifest) -> None:
-        self.simulation = load_simulation(vector["objects"], vector["config"], settings=SETTINGS)
+        self.simulation = load_simulation(
+            vector["objects"], vector["config"], settings=replace(SETTINGS, grace_periods=None)
+        )
         override_profiles(self.simulation, disable_side_effects)
         dequeue_pods(self.simulation, [queued.key for queued in self.simulation.queue])
         self.context = Context.of(vector["objects"])
@@ -45,7 +49,7 @@ class _Replay:
             self.simulation.handle(command("Node", admit("Node", op["node"], self.context)))
             return {"op": kind, "node": name}
         if kind == "delete_node":
-            self.simulation.handle(DeleteObject("Node", "", op["name"]))
+            self.simulation.handle(DeleteObject("Node", "", op["name"], is_requeued=True))
             return {"op": kind, "node": op["name"]}
         self._delete_pod(op["key"])
         self.bindings.pop(op["key"], None)

@@ -55,7 +55,9 @@ class _Cluster:
     """Two nodes of 4 CPUs. `attempts` has the pod's name and the time, in seconds, of each scheduling attempt."""
 
     def __init__(self, version: str) -> None:
-        self._simulation, _ = Simulation.create("vector", 1, START_US, {}, set_version(Settings(), version))
+        self._simulation, _ = Simulation.create(
+            "vector", 1, START_US, {}, set_version(Settings(grace_periods=None), version)
+        )
         self._manifests: dict[str, Manifest] = {}
         self.attempts: list[tuple[str, float]] = []
         self.add_node("n1")
@@ -82,7 +84,9 @@ class _Cluster:
 
     def delete(self, name: str) -> None:
         manifest = self._manifests.pop(name)
-        self._simulation.handle(DeleteObject(manifest["kind"], manifest["metadata"].get("namespace", ""), name))
+        self._simulation.handle(
+            DeleteObject(manifest["kind"], manifest["metadata"].get("namespace", ""), name, is_requeued=True)
+        )
 
     def run(self, seconds: float) -> None:
         end_us = self._simulation.now_us + round(seconds * SECOND_US)

@@ -46,7 +46,7 @@ def run_queue_vector(vector: Manifest) -> Manifest:
 
 class Script:
     def __init__(self, vector: Manifest) -> None:
-        settings = Settings(backoff_flush_us=0, leftover_flush_us=0)
+        settings = Settings(backoff_flush_us=0, leftover_flush_us=0, grace_periods=None)
         self.simulation, _ = Simulation.create("vector", 1, START_US, vector["config"], settings)
         self.context = Context.of(vector["objects"])
         self.opened: dict[str, OpenCycle] = {}
@@ -150,7 +150,7 @@ class Script:
         return {"events": [event.label for event in events]}
 
     def do_node_deleted(self, operation: Manifest) -> None:
-        self.simulation.handle(DeleteObject("Node", "", operation["name"]))
+        self.simulation.handle(DeleteObject("Node", "", operation["name"], is_requeued=True))
 
     def do_flush_backoff_completed(self, operation: Manifest) -> None:
         self.simulation.control.flush_backoff_completed()

@@ -88,7 +88,7 @@ def run_retry_vector(vector: Manifest) -> Manifest:
 
 def _load_sequence(vector: Manifest) -> Simulation:
     """Build a simulation with the vector's objects, adding its pending pods one virtual second apart."""
-    simulation, _ = Simulation.create("vector", 1, START_US, vector["config"], SETTINGS)
+    simulation, _ = Simulation.create("vector", 1, START_US, vector["config"], replace(SETTINGS, grace_periods=None))
     waiting: dict[str, Manifest] = {}
     for kind, manifest in admit_all(vector["objects"]):
         key = "/".join(key_of(kind, manifest)[1:])

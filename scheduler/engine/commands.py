@@ -18,8 +18,6 @@ OWN_GRACE_PERIOD = -1
 
 If grace periods are off, it stands for 0, except on an unreachable node.
 """
-AT_ONCE_IF_READY = -2
-"""Stands for 0 on a ready node, and for `OWN_GRACE_PERIOD` on any other. A plain 0 forces the deletion."""
 
 
 class _Command(msgspec.Struct, frozen=True, tag_field="command"):
@@ -50,12 +48,14 @@ class UpdateObject(_Command, tag="update", frozen=True):
     manifest: dict[str, Any]
 
 
-class DeleteObject(_Command, tag="delete", frozen=True):
-    """Deletes an object.
+class DeleteObject(_Command, tag="delete-object", frozen=True):
+    """Deletes an object, as `kubectl delete` does.
 
+    Running pods are Terminating for `grace_seconds`, and 0 forces them off. A deleted node's pods stay until they are
+    collected. A claim in use, a bound volume, a namespace with objects and an object with a finalizer stay Terminating.
     `cause` and `by` are copied to the event: both "" for a plain deletion, or `evicted` and the name of the pod's node.
-    The running pods among what is deleted are Terminating for `grace_seconds`, which may be `OWN_GRACE_PERIOD`.
-    A pod that `is_requeued` comes back with the next command, so its Job does not count it as lost.
+    An object that `is_immediate` goes at once, whatever would hold it. One that `is_requeued` does too, and comes back
+    with the next command: a Job does not count the pod as lost, a claim keeps its volume, and a node its pods.
     A workload whose deletion `is_foreground` stays until its pods are gone.
     """
 
@@ -64,9 +64,10 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     name: str
     cause: str = ""
     by: str = ""
-    grace_seconds: int = 0
+    grace_seconds: int = OWN_GRACE_PERIOD
     is_requeued: bool = False
     is_foreground: bool = False
+    is_immediate: bool = False
 
 
 class OrphanDependents(_Command, tag="orphan", frozen=True):
@@ -75,10 +76,6 @@ class OrphanDependents(_Command, tag="orphan", frozen=True):
     kind: str
     namespace: str
     name: str
-
-
-class StopPods(_Command, tag="stop-pods", frozen=True):
-    """Removes the pods that wait for the end of their grace period."""
 
 
 class InitializeObjects(_Command, tag="initialize", frozen=True):
@@ -90,30 +87,22 @@ class InitializeObjects(_Command, tag="initialize", frozen=True):
     keys: tuple[tuple[str, str, str], ...]
 
 
-class DrainNodes(_Command, tag="drain-nodes", frozen=True):
-    """Cordons nodes and evicts their pods, as `kubectl drain` does.
+class DrainNodes(_Command, tag="drain", frozen=True):
+    """Cordons nodes, and then drains them in turn, as `kubectl drain --ignore-daemonsets` does.
 
-    With `order`, the nodes are cordoned already, and each loses the pods with these keys in this order.
-    While controllers are off, the evicted pods come back as copies. Without `requeues`, a pod whose controller can be
-    simulated is left to that instead.
+    The options are its `--disable-eviction`, `--grace-period`, `--force` and `--delete-emptydir-data`.
+    Fails if a node has a pod that needs one of the last two.
     """
 
     names: tuple[str, ...]
     ignore_budgets: bool = False
-    grace_seconds: int = 0
-    order: tuple[str, ...] | None = None
-    requeues: bool = True
+    grace_seconds: int = OWN_GRACE_PERIOD
+    force: bool = False
+    delete_emptydir_data: bool = False
 
 
 class CompleteDeletions(_Command, tag="complete-deletions", frozen=True):
     """Deletes what deleted owners have left, and recreates the pods of operators. Needs controllers."""
-
-
-class DeleteNodes(_Command, tag="delete-nodes", frozen=True):
-    """Deletes nodes and their pods. `DeleteObject` removes only the Node object. See `DrainNodes` for `requeues`."""
-
-    names: tuple[str, ...]
-    requeues: bool = True
 
 
 class PopPod(_Command, tag="pop", frozen=True):
@@ -222,13 +211,11 @@ class ChooseTieWinner(_Command, tag="choose-tie-winner", frozen=True):
 Command: TypeAlias = (
     AddObject
     | CreateObject
-    | StopPods
     | UpdateObject
     | DeleteObject
     | OrphanDependents
     | InitializeObjects
     | DrainNodes
-    | DeleteNodes
     | CompleteDeletions
     | PopPod
     | ReachPhase

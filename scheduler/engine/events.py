@@ -349,6 +349,29 @@ class DrainRetried(_Payload, tag="DrainRetried", frozen=True):
     node: str
 
 
+class DrainQueued(_Payload, tag="DrainQueued", frozen=True):
+    """A drain evicts the pods with these UIDs from `node`. The nodes of `rest` follow in turn, once those are gone.
+
+    The other fields are those of `DrainNodes`.
+    """
+
+    node: str
+    uids: list[str]
+    rest: list[str]
+    ignore_budgets: bool
+    grace_seconds: int
+    force: bool
+    delete_emptydir_data: bool
+
+
+class DrainContinued(_Payload, tag="DrainContinued", frozen=True):
+    """A drain has `finished` a node, and evicts the pods with these UIDs from `node`. That is "" if none is left."""
+
+    finished: str
+    node: str
+    uids: list[str]
+
+
 class EventRecorded(_Payload, tag="EventRecorded", frozen=True):
     """A controller recorded a Kubernetes Event about an object. `type` is Normal or Warning."""
 
@@ -436,6 +459,8 @@ EventPayload: TypeAlias = (
     | NodesChecked
     | DrainBlocked
     | DrainRetried
+    | DrainQueued
+    | DrainContinued
     | EventRecorded
     | ResetDone
     | GapObserved

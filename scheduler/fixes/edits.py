@@ -6,7 +6,6 @@ from collections.abc import Iterable
 
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.engine.commands import (
-    OWN_GRACE_PERIOD,
     AddObject,
     ChangeProfile,
     Command,
@@ -48,15 +47,17 @@ def build_commands(
             first.append(AddObject(kind, editor.make(edit)))
         elif isinstance(edit, Arguments):
             first.append(ChangeProfile(with_arguments(simulation.configuration, edit)))
-        else:
-            first.append(build_deletion(simulation, edit.key))
-        if isinstance(edit, Restart) and not has_active_controller(simulation, simulation.pods[f"{namespace}/{name}"]):
+        elif isinstance(edit, Restart) and not has_active_controller(
+            simulation, simulation.pods[f"{namespace}/{name}"]
+        ):
+            first.append(build_recreation(simulation, edit.key))
             then += build_add_commands(kind, reset_pod(editor.present(edit.key)))
+        else:
+            first.append(DeleteObject(*edit.key))
     return first, then
 
 
-def build_deletion(state: SimulationState, key: ObjectKey, cause: str = "") -> DeleteObject:
-    """Return the command that deletes an object at once, except for a pod that `kubectl delete` would never remove."""
+def build_recreation(state: SimulationState, key: ObjectKey, cause: str = "") -> DeleteObject:
+    """Return the deletion of an object that is created again once it is gone. A pod that never stops stays."""
     pod = state.cluster.get(*key)
-    is_stuck = isinstance(pod, Pod) and never_stops(state, pod)
-    return DeleteObject(*key, cause, grace_seconds=OWN_GRACE_PERIOD if is_stuck else 0)
+    return DeleteObject(*key, cause, is_requeued=not (isinstance(pod, Pod) and never_stops(state, pod)))

@@ -17,6 +17,7 @@ from scheduler.engine.commands import (
     AdvanceClock,
     ChangeProfile,
     Command,
+    DeleteObject,
     InitializeObjects,
     UpdateObject,
 )
@@ -38,7 +39,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.workloads.daemon_template import get_target_node
-from scheduler.fixes.edits import build_commands, build_deletion
+from scheduler.fixes.edits import build_commands, build_recreation
 from scheduler.fixes.plan import Plan, Recreate, Resize, Retry, Step, Wait, find_workload
 from scheduler.fixes.resizing import resize_pod
 
@@ -136,6 +137,7 @@ class _Execution:
         self.state, self._handle = state, handle
         self.written: dict[ObjectKey, Manifest] = {}
         self.moved: list[str] = []
+        self._deleted: list[ObjectKey] = []
         self.shrunk: dict[ObjectKey, set[str]] = {}  # the pods that were Pending before one was deleted
 
     def handle(self, command: Command) -> None:
@@ -161,8 +163,11 @@ class _Execution:
             self._recreate(step)
         elif isinstance(step, Resize):
             self.handle(UpdateObject("Pod", resize_pod(self._get_manifest(step.key), step.puts)))
-        elif isinstance(step, Delete) or (isinstance(step, Wait) and step.until == "deleted"):
+        elif isinstance(step, Delete):
             self._delete(step.key)
+        elif isinstance(step, Wait) and step.until == "deleted":
+            self._delete(step.key)
+            self._await_deletions()
         elif isinstance(step, Clone) and step.key[0] == "Node":
             for manifest in self._copy_node(step):
                 for command in build_add_commands(manifest["kind"], manifest):
@@ -173,6 +178,7 @@ class _Execution:
         elif isinstance(step, Wait) and step.until == "observed" and step.key[0] == "UnitedDeployment":
             self.run_controllers()  # or its workloads would replace deleted pods from their old templates
         elif isinstance(step, Wait) and step.until == "rescheduled":
+            self._await_deletions()
             self.run_controllers()
             for key, pending in self.shrunk.items():
                 self.moved += [pod.key for pod in summarize_workload(self.state, key).pending if pod.key not in pending]
@@ -199,7 +205,15 @@ class _Execution:
         if isinstance(found, Pod) and found.node_name and (workload := find_workload(self.state, found)):
             self.shrunk.setdefault(workload, {pod.key for pod in summarize_workload(self.state, workload).pending})
         if found is not None:
-            self.handle(build_deletion(self.state, key))
+            self.handle(DeleteObject(*key))
+            self._deleted.append(key)
+
+    def _await_deletions(self) -> None:
+        """Advance the clock until the pods that the plan has deleted are gone, except those that never stop."""
+        state, pods = self.state, (self.state.cluster.get(*key) for key in self._deleted if key[0] == "Pod")
+        ends_us = (state.node_timers.stops.get_due_us(pod.key) for pod in pods if isinstance(pod, Pod))
+        if end_us := max(filter(None, ends_us), default=0):
+            self.handle(AdvanceClock(end_us))
 
     def _recreate(self, step: Recreate) -> None:
         if step.orphan:
@@ -211,7 +225,7 @@ class _Execution:
             self.moved += [pod.key] if pod.node_name else []
             if any(volume.ephemeral for volume in pod.spec.volumes or ()):  # its claims stand in for new ones
                 manifest["metadata"]["uid"], cause = pod.uid, "rescheduled"
-        self.handle(build_deletion(state, step.key, cause))
+        self.handle(build_recreation(state, step.key, cause))
         manifest = assign_identity(
             kind, admit(kind, manifest, build_admission_context(state)), to_rfc3339(state.now_us)
         )

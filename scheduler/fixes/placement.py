@@ -228,18 +228,18 @@ class _Trials:
     def _find_worst_result(self, proposal: Proposal, fix: Fix, to_beat: float = inf) -> Result:
         """Play a fix, with several tie-breaks if it relies on scores. Stop at a result that is not below `to_beat`.
 
-        Every other play lets old pods stop slowly, because scores count them until they are gone.
+        In every other play old pods stop at once, because scores count them until they are gone.
         """
         is_redrawn = fix.kind not in _ENFORCED and len(self._pattern.pods) <= _MAX_REDRAWN
         results = []
         for draw in range(_DRAWS if is_redrawn else 1):
-            result = self._play_fix(fix, self._state.seed + draw, grace_periods=bool(draw % 2))
+            result = self._play_fix(fix, self._state.seed + draw, stops_at_once=bool(draw % 2))
             if not result.fits or proposal.measure(result.nodes) >= to_beat:
                 return result
             results.append(result)
         return max(results, key=lambda result: proposal.measure(result.nodes))
 
-    def _play_fix(self, fix: Fix, seed: int, *, grace_periods: bool) -> Result:
+    def _play_fix(self, fix: Fix, seed: int, *, stops_at_once: bool) -> Result:
         if fix.edits[0].key[0] != CONFIGURATION and self._is_rolled_out:
             self._prepared.seed = seed
             if fix.kind == "rebalance":  # the rule takes the new pods elsewhere, so no node is cordoned
@@ -247,7 +247,7 @@ class _Trials:
                 result = simulate_plan(self._prepared, self._pod.key, plan)
             else:
                 result = simulate_fix(
-                    self._state, self._pod.key, fix.edits, self._prepared, grace_periods=grace_periods
+                    self._state, self._pod.key, fix.edits, self._prepared, stops_at_once=stops_at_once
                 )
             is_known = all(name in self._pattern.cycle.snapshot.row_of for name in result.nodes)
             return replace(result, nodes=result.subset_nodes or (result.node,)) if is_known else Result("unfinished")

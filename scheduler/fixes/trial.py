@@ -23,7 +23,7 @@ from scheduler.analysis.workloads import (
     summarize_workload,
 )
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import ActivatePods, AddObject, Command, UpdateObject
+from scheduler.engine.commands import ActivatePods, AddObject, AdvanceClock, Command, UpdateObject
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import PodiumError, Refused
@@ -182,13 +182,13 @@ def simulate_fix(
     others: Sequence[Pod] = (),
     *,
     autoscalers: bool = False,
-    grace_periods: bool = False,
+    stops_at_once: bool = False,
 ) -> Result:
     """Test the edits in a dry run and return the result for the pending pod `key`.
 
     Pass the result of `prepare_trials` as `prepared` to reuse it across fixes. The fix fits only if the pending pods
-    `others` are scheduled too. With `autoscalers`, node autoscalers run as well. With `grace_periods`, deleted pods
-    stay on their nodes while they stop.
+    `others` are scheduled too. With `autoscalers`, node autoscalers run as well. With `stops_at_once`, deleted pods
+    use none of their grace periods.
     """
     plan, state = Plan(changes=list(edits)), prepared or prepare_trials(base)
     try:
@@ -201,7 +201,8 @@ def simulate_fix(
 
         def play(without: Iterable[str] = ()) -> Result:
             run = TrialRun(state, autoscalers=autoscalers)
-            run.after.stops_at_once = not grace_periods
+            if stops_at_once and state.has_grace_periods:
+                run.after.settings = msgspec.structs.replace(run.after.settings, grace_periods=False)
             for bystander in without:
                 run.after.queue.remove(bystander)
             for changed_key in filter(lambda key: state.cluster.get(*key), dict.fromkeys(rolled)):
@@ -234,7 +235,6 @@ def play_fix(prepared: Simulation, key: str, edits: Sequence[Edit]) -> Simulatio
     The pod goes before its siblings, which might take what was meant for it. Raises PodiumError.
     """
     run, workload = TrialRun(prepared), find_workload(prepared, prepared.pods[key])
-    run.after.stops_at_once = True
     trial = _RolloutTrial(run, key, edits, workload, [], ())
     apply_plan(run.after, key, plan_fix(prepared, key, edits, original=prepared), lambda command: run.apply([command]))
     if (own := run.after.queued(key)) and (head := run.after.queue.head()):
@@ -321,6 +321,9 @@ class _Trial:
     def evaluate(self) -> Result:
         run = self.run
         run.run_until(self._is_decided, BUDGET, wait_for_any_timer)
+        if run.is_exhausted and (stops := self.state.node_timers.stops.dump()):  # a grace period outlasts the budget
+            run.apply([AdvanceClock(stops[-1][1])])
+            run.run_until(self._is_decided, BUDGET, wait_for_any_timer)
         if self.is_crowded:
             return self._schedule_out_of_turn()
         seconds, ahead = run.seconds, self._list_other_bindings()
@@ -359,6 +362,8 @@ class _Trial:
         """
         if queued.place == GATED:
             return queued.key not in self.state.preempting and not pod.nominated_node_name
+        if len(self.state.node_timers.stops):
+            return False
         attempts = len(self.run.decisions.get(self.key, ()))
         return attempts > 0 and (
             queued.place == UNSCHEDULABLE or (attempts >= MAX_ATTEMPTS and not pod.nominated_node_name)
@@ -377,6 +382,10 @@ class _Trial:
             return False
 
         def wait_for_replacements(state: Simulation) -> int | None:
+            nonlocal deadline_us
+            if (stop_us := state.node_timers.stops.next_us()) is not None:
+                deadline_us = stop_us + REPLACEMENT_WAIT_US
+                return stop_us
             displaced = [key for key in (*self.restarted, *run.preempted) if key in run.before.pods]
             missing = set(displaced) - run.find_replacements(displaced).keys()
             expected = any(has_active_controller(run.before, run.before.pods[key]) for key in missing)

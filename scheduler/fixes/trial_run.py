@@ -7,7 +7,7 @@ from scheduler.analysis.dry_run import DryRun
 from scheduler.analysis.preparation import Preparation
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.controllers.kubelet import mark_ready
-from scheduler.engine.events import CycleFinished, Event, ObjectDeleted
+from scheduler.engine.events import CycleFinished, Event, ObjectDeleted, ObjectPatched, read_termination
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import get_ready_condition, holds_spare_room
@@ -73,7 +73,9 @@ class TrialRun(DryRun):
                     if (pod := self.after.pod(payload.pod)) and any(map(_blocks_start, self.note_placed(pod))):
                         objects.patch(self.after, "Pod", pod, _NOT_READY)
                         self._held[pod.key] = None
-                case ObjectDeleted(object_kind="Pod"):
+                case ObjectDeleted(object_kind="Pod") if payload.has_stopped:
+                    self._release_held_pods()
+                case ObjectDeleted(object_kind="Pod") | ObjectPatched(object_kind="Pod") if _begins_deletion(payload):
                     self._release_held_pods()
                     if pod := self.before.pod(f"{payload.namespace}/{payload.name}"):
                         self._learn_injections([pod])
@@ -119,6 +121,10 @@ class TrialRun(DryRun):
             lambda _, key, body: objects.patch(state, key[0], cast(Workload, state.cluster.get(*key)), body),
             unseen,
         )
+
+
+def _begins_deletion(change: ObjectDeleted | ObjectPatched) -> bool:
+    return isinstance(change, ObjectDeleted) or read_termination(change.patch) is not None
 
 
 def count_ready(state: Simulation, key: ObjectKey) -> int:

@@ -284,7 +284,7 @@ def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
     for key, error in forbidden.items():
         run.forbidden["/".join(key[1:] if key[0] == "Pod" else key)] = error
         if key[0] != "Pod":
-            simulation.handle(DeleteObject(*key))
+            simulation.handle(DeleteObject(*key, is_requeued=True))
     simulation.handle(InitializeObjects(tuple(keys)))
     if expandable:
         run.workloads = [one for key, one in summarize_workloads(simulation).items() if key in expandable]

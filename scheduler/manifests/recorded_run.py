@@ -77,8 +77,8 @@ def _list_left_out(state: Simulation) -> Iterator[str]:
         yield from ("attempts", "backoffs")
     if has_time_passed or state.node_timers.find_next():
         yield "running timers"
-    if state.node_timers.drains.blocked:
-        yield "blocked drains"
+    if state.node_timers.drains.is_unfinished:
+        yield "unfinished drains"
     if state.garbage or state.deleted_pods:
         yield "deletions that controllers have yet to handle"
     if state.agenda.edits:

@@ -4,7 +4,8 @@ from time import monotonic
 from typing import Any
 
 from scheduler import store
-from scheduler.engine.commands import DeleteNodes, DrainNodes
+from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import DrainNodes as DeleteNodes
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster

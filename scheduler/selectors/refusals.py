@@ -12,8 +12,8 @@ from scheduler.engine.formatting import count, join_sentences, list_names
 from scheduler.engine.objects import Pod, PodDisruptionBudget
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.draining import list_blocked_pods
 from scheduler.engine.state.evictions import EvictionApi
-from scheduler.engine.state.nodes import list_blocked_pods
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycles import build_lineage_filter

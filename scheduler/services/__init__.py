@@ -5,7 +5,7 @@ from scheduler.services.edits.undo import Undoable, undo, undo_to, undoable, und
 from scheduler.services.loading.branch import cluster_branch
 from scheduler.services.resources.clusters import cluster_create, cluster_delete, cluster_reset
 from scheduler.services.resources.node_changes import node_clone
-from scheduler.services.resources.nodes import node_delete, nodes_cordon, nodes_drain
+from scheduler.services.resources.nodes import nodes_cordon, nodes_drain
 from scheduler.services.resources.objects import (
     objects_apply,
     objects_change,
@@ -41,7 +41,6 @@ __all__ = [
     "event_step",
     "execute",
     "node_clone",
-    "node_delete",
     "nodes_cordon",
     "nodes_drain",
     "objects_apply",

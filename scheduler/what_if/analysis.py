@@ -248,9 +248,8 @@ class Analysis:
                 yield caveat
         for notice in (notice for notice in notices if not notice.is_omission):
             yield Caveat.assumption("ignored-fields" if notice.code == IGNORED_FIELDS else "input-warning", str(notice))
-        usual = assume_pod_starts()
-        if not self.question.is_over_time and all(caveat.code != usual.code for caveat in result.caveats):
-            yield usual
+        if not self.question.is_over_time:
+            yield assume_pod_starts(has_grace_periods=baseline.source.has_grace_periods)
 
 
 def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:

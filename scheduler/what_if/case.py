@@ -13,13 +13,10 @@ from scheduler.analysis.stepping import LoadFacts
 from scheduler.engine.admission.updates import keep_identity
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import (
-    OWN_GRACE_PERIOD,
     ChangeProfile,
     Command,
     CreateObject,
-    DeleteNodes,
     DeleteObject,
-    DrainNodes,
     InitializeObjects,
     LoadScenario,
     UpdateObject,
@@ -44,7 +41,7 @@ from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import BASE_STEPS
 from scheduler.what_if.profile import build_target_settings
 from scheduler.what_if.question import Question
-from scheduler.what_if.run import Run, Step
+from scheduler.what_if.run import Run, Step, build_drain
 
 _SCENARIO_NAME = "what-if"
 _SETTLE = Step(0, "settle")
@@ -148,8 +145,7 @@ def _build_commands(state: Simulation, step: Step) -> list[Command]:
     kind, current = step.key[0], state.cluster.get(*step.key) if step.key[0] else None
     match step.action:
         case "drain":
-            names = tuple(name for name in step.body["names"] if state.cluster.get("Node", "", name))
-            return [DrainNodes(names, step.body["ignore_budgets"], OWN_GRACE_PERIOD, requeues=False)]
+            return [build_drain(name for name in step.body["names"] if state.cluster.get("Node", "", name))]
         case "initialize":
             return [InitializeObjects(tuple(map(tuple, step.body["keys"])))]
         case "add" if current is None:
@@ -158,8 +154,6 @@ def _build_commands(state: Simulation, step: Step) -> list[Command]:
             return [UpdateObject(kind, _complete_update(state, step))]
         case "patch" if current:
             return [UpdateObject(kind, merge_patch(read_manifest(state, step.key), step.body))]
-        case "delete" if current and kind == "Node":
-            return [DeleteNodes((step.key[2],), requeues=False)]
         case "delete" if current:
             return [DeleteObject(*step.key, **step.body)]
         case "recreate" if isinstance(current, Pod) and current.node_name:
@@ -187,7 +181,7 @@ def _plan_steps(state: Simulation, load_facts: LoadFacts, steps: list[Step], pre
     run = Run(state, max_steps=BASE_STEPS, assumptions=AS_RUN, load_facts=load_facts)
     planned: list[ScenarioStep] = []
     at_us, has_settled = state.now_us + 1, False
-    for step in steps:
+    for step in _iterate_turns(steps):
         if step.action == "settle":
             if "names" in step.body:
                 run.wait_until(at_us)  # when their drains begin
@@ -198,7 +192,7 @@ def _plan_steps(state: Simulation, load_facts: LoadFacts, steps: list[Step], pre
                 raise Refused("This change takes too many steps to be tried as one edit.")
             at_us, has_settled = run.after.now_us + SECOND_US, True
             continue
-        if step.action == "delete" and step.key[0] == "Node" and run.after.node_timers.drains.blocked:
+        if step.action == "delete" and step.key[0] == "Node" and run.after.node_timers.drains.is_unfinished:
             break  # deleting the node would take the pods that its drain could not
         at_us += 0 if has_settled else step.at_us - previous_us
         previous_us, has_settled = step.at_us, False
@@ -208,11 +202,22 @@ def _plan_steps(state: Simulation, load_facts: LoadFacts, steps: list[Step], pre
     return planned
 
 
+def _iterate_turns(steps: list[Step]) -> Iterator[Step]:
+    """Yield the steps with a drain for each node, because a scenario's step names only one."""
+    for step in steps:
+        if step.action != "drain":
+            yield step
+            continue
+        for previous, name in pairwise(["", *step.body["names"]]):
+            if previous:
+                yield Step(step.at_us, "settle", body={"names": [previous]})
+            yield Step(step.at_us, "drain", ("Node", "", name))
+
+
 def _build_scenario_steps(state: Simulation, then: Simulation, step: Step, at_us: int) -> Iterator[ScenarioStep]:
     """`then` is the state for which the step is planned."""
     if step.action == "drain":
-        for name in step.body["names"]:
-            yield ScenarioStep(at_us, FILE_ACTIONS["drain"].stored_name, "Node", "", name)
+        yield ScenarioStep(at_us, FILE_ACTIONS["drain"].stored_name, *step.key)
         return
     is_planned = any(other.key == step.key for _, other in then.agenda.steps())
     if step.action not in FILE_ACTIONS or not (step.action == "add" or is_planned or then.cluster.get(*step.key)):

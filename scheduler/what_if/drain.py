@@ -7,30 +7,28 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from scheduler.analysis.caveats import Caveat, Level, Mention, Parts, select_level
 from scheduler.analysis.evidence import STARTUP_US
-from scheduler.analysis.settling import MAX_WAIT_SECONDS
 from scheduler.analysis.workloads import count_replicas
-from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import CancelScenario
 from scheduler.engine.formatting import age, capitalize, count, list_some
 from scheduler.engine.objects import Node, Pod
-from scheduler.engine.objects.base import get_key, read_field
-from scheduler.engine.objects.described import is_unmanaged
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state import disruption
-from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
-from scheduler.engine.state.nodes import list_blocked_pods, list_drained_pods
+from scheduler.engine.state.draining import list_blocked_pods, list_drained_pods
+from scheduler.engine.state.drains import POLL_US
+from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs, needs_force
+from scheduler.engine.state.finalizers import list_foreign_finalizers
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.stopping import get_grace_seconds, is_cut_off, is_deletion_overdue, never_stops
-from scheduler.engine.state.work import NODE_REMOVERS, SCALE_DOWN
+from scheduler.engine.state.stopping import is_cut_off, is_deletion_overdue, never_stops
+from scheduler.engine.state.work import NODE_REMOVERS
 from scheduler.what_if.admission.nodes import block_eviction, judge_drain
 from scheduler.what_if.assessment import Assessment, TaskResult, find_shortfall
-from scheduler.what_if.assumptions import assume_pod_starts
 from scheduler.what_if.autoscalers import judge_no_node, judge_surge
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.crowding import describe_crowding
-from scheduler.what_if.drain_gaps import Pace, record_gaps
+from scheduler.what_if.drain_gaps import record_gaps
 from scheduler.what_if.headings import (
     count_failing,
     describe_downtime,
@@ -49,11 +47,8 @@ from scheduler.what_if.solver import Solver
 from scheduler.what_if.summary import Summary
 from scheduler.what_if.unknowns import judge_pending_pod
 
-MAX_SEPARATE_NODES, MAX_RETRIES = 20, 100
 _MAX_REQUEUES = 1000
 """Each node's pods requeue all Pending pods when they stop. This many attempts take about a second."""
-_POLL_US = SECOND_US  # kubectl checks this often whether the evicted pods are gone
-_BUILT_IN_FINALIZERS = {"batch.kubernetes.io/job-tracking", "foregroundDeletion", "orphan"}
 
 
 def simulate_drain(baseline: Baseline, question: Question, seed: int) -> TaskResult:
@@ -62,17 +57,16 @@ def simulate_drain(baseline: Baseline, question: Question, seed: int) -> TaskRes
     return play_drain(Assessment(baseline, run, question.group_by), question)
 
 
-def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bool = False) -> TaskResult:
-    """Drain the question's nodes in the assessment's run. `ignore_budgets` is kubectl's --disable-eviction."""
+def play_drain(assessment: Assessment, question: Question) -> TaskResult:
+    """Drain the question's nodes in the assessment's run."""
     baseline, run = assessment.baseline, assessment.run
     names = select_nodes(baseline.state, question)
     assessment.collect(caveat for name in names for caveat in _judge_pods(baseline.state, name, question))
     for name in names:
-        assessment.collect(judge_drain(assessment, name, deletes=ignore_budgets))
+        assessment.collect(judge_drain(assessment, name))
     blockers = select_level(assessment.caveats, Level.BLOCKER)
     refused = {blocker.node for blocker in blockers if question.surge or not _is_only_awaited(baseline.state, blocker)}
-    allowed, pace = [name for name in names if name not in refused], Pace()
-    _take_time(assessment, allowed)
+    allowed, run.readiness = [name for name in names if name not in refused], []
     added, removed = [], []
     if question.surge:
         run.after.paused_autoscalers = NODE_REMOVERS  # the upgrade removes the nodes itself
@@ -83,7 +77,7 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
                 break
             added += add_copies(run, batch)
             cordon_nodes(run, batch)
-            if not _drain_nodes(assessment, batch, pace, ignore_budgets):
+            if not _drain_nodes(assessment, [[name] for name in batch]):
                 assessment.cordoned = batch
                 break
             for name in batch:
@@ -94,15 +88,14 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     else:
         cordon_nodes(run, names)
         assessment.cordoned = frozenset(names)
-        for turn in _take_turns(run, allowed):
-            _drain_nodes(assessment, turn, pace, ignore_budgets)
+        drain_in_turn(assessment, allowed)
     end_us = run.after.now_us
     run.settle()
     assessment.collect(judge_local_data(run))
     snapshot = run.after.cluster.peek_snapshot()  # held, so that the summary shares it
     outcome = assessment.finish()
     result = outcome.result
-    record_gaps(assessment, result.workloads, pace, ignore_budgets=ignore_budgets)
+    record_gaps(assessment, result.workloads)
     result.nodes_affected = names
     result.nodes_added, result.nodes_removed = result.nodes_added + len(added), [*result.nodes_removed, *removed]
     _mark_drained(result, run.after, names)
@@ -110,25 +103,6 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     result.record_summary(_summarize(result, question).add(duration, describe_crowding(assessment)))
     del snapshot
     return outcome
-
-
-def _take_time(assessment: Assessment, names: Sequence[str]) -> None:
-    """Let the run follow which pods are ready, and give them their grace periods, unless it could not wait so long."""
-    run = assessment.run
-    run.readiness = []
-    periods = (get_grace_seconds(pod) for name in names for pod in list_drained_pods(run.after, name))
-    if assessment.baseline.source.settings.grace_periods is not False and max(periods, default=0) <= MAX_WAIT_SECONDS:
-        run.keep_grace_periods()
-        assessment.add(assume_pod_starts("take their whole grace period"))
-
-
-def _take_turns(run: Run, names: Sequence[str]) -> Iterator[Sequence[str]]:
-    """Yield one node at a time, as kubectl does, or the rest together once Pending pods would make that too slow."""
-    for done, name in enumerate(names):
-        if (len(names) - done) * len(run.after.queue) > _MAX_REQUEUES:
-            yield names[done:]
-            return
-        yield [name]
 
 
 def _is_only_awaited(state: SimulationState, blocker: Caveat) -> bool:
@@ -173,21 +147,11 @@ def _summarize(result: Result, question: Question) -> Summary:
 
 
 def _mark_drained(result: Result, state: SimulationState, names: Sequence[str]) -> None:
-    left = {name: sum(not is_node_bound(info.pod) for info in state.cluster.pods_on(name)) for name in names}
+    left = {name: len(list_drained_pods(state, name)) for name in names}
     result.pictures.undrained = {name: pods for name, pods in left.items() if pods}
     emptied = (tile.name for tile in result.pictures.after if tile.state == "cordoned" and left.get(tile.name) == 0)
     mark_nodes(result, list(emptied), "cordoned", "drained")
     mark_nodes(result, [blocker.node for blocker in result.blockers if blocker.node], "blocked", "blocked")
-
-
-def split_into_waves(baseline: Baseline, names: Sequence[str]) -> list[Sequence[str]]:
-    """Split a scale-down's nodes into groups to empty in turn: one node each, or one group if that would be slow.
-
-    A single group changes only the order of the new pods. It is much faster with many nodes, or with many Pending pods,
-    which every group requeues.
-    """
-    is_slow = len(names) > MAX_SEPARATE_NODES or len(names) * len(baseline.pending) > MAX_RETRIES
-    return [names] if is_slow else [[name] for name in names]
 
 
 def cordon_nodes(run: Run, names: Iterable[str]) -> None:
@@ -202,58 +166,46 @@ def delete_nodes(run: Run, names: Iterable[str]) -> None:
     run.settle()
 
 
-def evict_pods(assessment: Assessment, names: Sequence[str], *, ignore_budgets: bool = False) -> bool:
-    """Evict the pods of cordoned nodes, let the cluster settle, and return whether all of them were evicted.
-
-    Budgets that block an eviction are added to the assessment's blockers.
-    """
-    run = assessment.run
-    if pods := _start_drains(run, names, ignore_budgets):
-        run.unawaited = (SCALE_DOWN,)  # only a blocked eviction waits for that
-        run.settle()
-        run.unawaited = ()
-        if run.after.node_timers.drains.blocked:
-            run.settle()
-    return _conclude_drains(assessment, pods, ignore_budgets)
+def drain_in_turn(assessment: Assessment, names: Sequence[str]) -> bool:
+    """Drain cordoned nodes, and return whether all their pods were evicted. Blockers are added to the assessment."""
+    return _drain_nodes(assessment, [names])
 
 
-def _drain_nodes(assessment: Assessment, names: Sequence[str], pace: Pace, ignore_budgets: bool) -> bool:
-    """Do `evict_pods` as kubectl does, which waits for the old pods to go, but not for new ones."""
-    run = assessment.run
-    if pods := _start_drains(run, names, ignore_budgets):
-        evicted_us = run.await_drains(names)
-        run.wait_until(run.after.now_us + _POLL_US)
-        pace.add_wait(evicted_us, run.after.now_us)
-    return _conclude_drains(assessment, pods, ignore_budgets)
+def _drain_nodes(assessment: Assessment, groups: Sequence[Sequence[str]]) -> bool:
+    """Start a drain of each group. Where one waits for ever, start another for its later nodes, as a person would."""
+    run, state, is_complete = assessment.run, assessment.run.after, True
+    while groups:
+        names = [name for group in groups for name in group]
+        pods = [pod for name in names if state.cluster.get("Node", "", name) for pod in list_drained_pods(state, name)]
+        if not pods or run.is_exhausted:
+            return is_complete and not run.is_exhausted
+        for group in groups:  # an autoscaler may have removed a node
+            run.change("drain", body={"names": [name for name in group if state.cluster.get("Node", "", name)]})
+        run.await_drains(names, _MAX_REQUEUES)
+        run.wait_until(state.now_us + POLL_US)
+        waiting = dict.fromkeys(state.node_timers.drains.list_waiting())
+        is_complete &= _conclude_drains(assessment, [pod for pod in pods if pod.node_name not in waiting])
+        groups = [list(waiting)] if waiting else []
+    return is_complete
 
 
-def _start_drains(run: Run, names: Sequence[str], ignore_budgets: bool) -> list[Pod]:
-    """Start the drain of cordoned nodes, and return the pods that they had."""
-    state = run.after
-    present = [name for name in names if state.cluster.get("Node", "", name)]  # an autoscaler may have removed one
-    pods: list[Pod] = run.order((pod for name in present for pod in list_drained_pods(state, name)), lambda pod: [pod])
-    if not pods or run.is_exhausted:
-        return []
-    run.change("drain", body={"names": present, "ignore_budgets": ignore_budgets, "order": [pod.key for pod in pods]})
-    return pods
-
-
-def _conclude_drains(assessment: Assessment, pods: list[Pod], ignore_budgets: bool) -> bool:
+def _conclude_drains(assessment: Assessment, pods: list[Pod]) -> bool:
     """Judge the evictions of these pods, give up on the blocked ones, and return whether all were evicted."""
     run, state = assessment.run, assessment.run.after
     api, drains = EvictionApi(state), state.node_timers.drains.blocked.values()
     blocked = {pod.key: pod for drain in drains for pod in list_blocked_pods(state, drain)}
     for pod in (pod for pod in pods if pod.key not in blocked):
-        assessment.collect(() if ignore_budgets else _judge_eviction(assessment, api, pod))
+        assessment.collect(_judge_eviction(assessment, api, pod))
         assessment.collect(_judge_deletion(pod))
     if run.is_exhausted:
         return False
     if waiting := [blocked[pod.key] for pod in pods if pod.key in blocked]:
-        denials = {pod.key: explain_staying(state, pod, is_eviction=not ignore_budgets) for pod in waiting}
+        denials = {pod.key: explain_staying(state, pod, is_eviction=True) for pod in waiting}
         assessment.collect(block_eviction(pod, denials[pod.key]) for pod in waiting if denials[pod.key])
         guarded = [pod for pod in waiting if not denials[pod.key]]
         assessment.collect(_judge_deadlock(assessment, api, guarded, list(map(api.check, guarded))))
-        run.apply([CancelScenario()])  # kubectl turns to the next node only once it has given up on this one
+    if state.node_timers.drains.is_unfinished:
+        run.apply([CancelScenario()])
     return not waiting
 
 
@@ -262,9 +214,9 @@ def _judge_pods(state: SimulationState, name: str, question: Question) -> Iterat
 
     A pod with several causes gets one blocker, with the code of the first.
     """
-    for pod in (one.pod for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)):
+    for pod in list_drained_pods(state, name):
         causes: dict[str, Parts] = {}
-        if is_unmanaged(pod) and not question.force:
+        if needs_force(state, pod) and not question.force:
             text = "It is unmanaged: no controller would recreate it ("
             causes["unmanaged-pod"] = text, Mention("force"), " deletes it)."
         if (volumes := list_empty_dirs(pod)) and not question.delete_emptydir_data:
@@ -286,7 +238,7 @@ def is_unreachable(node: Node) -> bool:
 
 
 def _judge_deletion(pod: Pod) -> Iterator[Caveat]:
-    if held := sorted(set(read_field(pod.metadata.finalizers, list[str], [])) - _BUILT_IN_FINALIZERS):
+    if held := sorted(list_foreign_finalizers(pod)):
         text = f"The drain waits for {pod.key} until a controller removes its finalizer {list_some(held)}."
         yield Caveat.unknown("finalizer", text, subject=get_key("Pod", pod))
 

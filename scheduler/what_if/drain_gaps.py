@@ -33,16 +33,15 @@ _Span = tuple[int, int]
 class Pace:
     """When a drain waited for the evicted pods of each node to stop, until it turned to the next node."""
 
-    def __init__(self) -> None:
+    def __init__(self, waits: Iterable[_Span]) -> None:
         self._begins_us: list[int] = []
         self._quick_spans: list[tuple[int, int, int]] = []  # its end, then its begin and end if pods stop soon
-        self._skipped_us = 0
-
-    def add_wait(self, begin_us: int, end_us: int) -> None:
-        quick_begin_us = begin_us - self._skipped_us
-        self._skipped_us += max(end_us - begin_us - _QUICK_STOP_US, 0)
-        self._begins_us.append(begin_us)
-        self._quick_spans.append((end_us, quick_begin_us, end_us - self._skipped_us))
+        skipped_us = 0
+        for begin_us, end_us in waits:
+            quick_begin_us = begin_us - skipped_us
+            skipped_us += max(end_us - begin_us - _QUICK_STOP_US, 0)
+            self._begins_us.append(begin_us)
+            self._quick_spans.append((end_us, quick_begin_us, end_us - skipped_us))
 
     def hasten(self, at_us: int) -> int:
         """Return when a moment of the run would come if evicted pods stopped soon."""
@@ -52,12 +51,13 @@ class Pace:
         return min(quick_begin_us + at_us - self._begins_us[index], quick_end_us + max(at_us - end_us, 0))
 
 
-def record_gaps(assessment: Assessment, rows: Iterable[WorkloadResult], pace: Pace, *, ignore_budgets: bool) -> None:
+def record_gaps(assessment: Assessment, rows: Iterable[WorkloadResult]) -> None:
     """Mark the rows that recover, but are without a ready pod on the way unless their new pods start soon enough."""
     run, changes = assessment.run, defaultdict[ObjectKey, list[tuple[int, Pod, int]]](list)
     for change in run.readiness or ():
         changes[assessment.find_controller(change[1])].append(change)
     api, index, ready_us = EvictionApi(run.before), PodIndex(run.before), run.after.settings.ready_us
+    pace = Pace(run.drain_waits)
     for row in rows:
         before = assessment.baseline.replicas.get(row.controller)
         if not before or row.status != "recovers" or row.down_seconds is not None or before.key[0] == "Job":
@@ -67,7 +67,7 @@ def record_gaps(assessment: Assessment, rows: Iterable[WorkloadResult], pace: Pa
             continue
         spans = _list_ready_spans(ready, changes[row.controller])
         start_us = _estimate_start_us(run.before.cluster.get(*row.controller), ready)
-        if start_us > ready_us and (ignore_budgets or not _is_kept_up(run.before, api, index, ready)):
+        if start_us > ready_us and not _is_kept_up(run.before, api, index, ready):
             spans = [(pace.hasten(begin_us - ready_us) + start_us, pace.hasten(end_us)) for begin_us, end_us in spans]
         if _has_gap(spans):
             row.down_seconds, row.may_stay_up = 0, True

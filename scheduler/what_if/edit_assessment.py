@@ -29,9 +29,9 @@ from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
+from scheduler.engine.state.draining import list_drained_pods, list_stuck_pods
 from scheduler.engine.state.evictions import PodEviction, list_empty_dirs, plan_drain
 from scheduler.engine.state.node_conditions import is_out_of_service
-from scheduler.engine.state.nodes import list_drained_pods, list_stuck_pods
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_staying, is_updating_request
 from scheduler.engine.state.stopping import describe_node_failure, is_cut_off, never_stops

@@ -4,13 +4,14 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from scheduler.analysis.caveats import Caveat
-from scheduler.engine.commands import DeleteNodes, DrainNodes
+from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import DrainNodes as DeleteNodes
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_evictions, plan_removal
-from scheduler.engine.state.nodes import list_drained_pods
+from scheduler.engine.state.draining import list_drained_pods
+from scheduler.engine.state.evictions import EvictionApi, PodEviction
 from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
 from scheduler.what_if import drain
 from scheduler.what_if.analysis import Analysis

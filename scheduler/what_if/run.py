@@ -3,6 +3,7 @@
 import zlib
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property, partial
+from math import inf
 from operator import attrgetter
 from typing import Any, Literal, TypeAlias
 
@@ -19,11 +20,9 @@ from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, to_rfc3339
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.commands import (
-    OWN_GRACE_PERIOD,
     ActivatePods,
     AdvanceClock,
     ChangeProfile,
-    DeleteNodes,
     DeleteObject,
     DrainNodes,
     InitializeObjects,
@@ -36,6 +35,7 @@ from scheduler.engine.controllers.kubelet import awaits_volume, hold_new_pod, li
 from scheduler.engine.controllers.node_lifecycle import hold_for_node
 from scheduler.engine.events import (
     CycleFinished,
+    DrainContinued,
     Event,
     EventRecorded,
     ObjectAdded,
@@ -57,7 +57,11 @@ from scheduler.engine.simulation.driver import Budget, Decide, Driver, RunOutcom
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
 from scheduler.engine.state.attachments import describe_conflict
+from scheduler.engine.state.deletion import finish_deletion
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.draining import list_drained_pods
+from scheduler.engine.state.drains import POLL_US
+from scheduler.engine.state.finalizers import list_foreign_finalizers
 from scheduler.engine.state.operator_pods import SWITCHOVER
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
@@ -81,7 +85,7 @@ SMALLEST_FIRST, LARGEST_FIRST = 1, 2
 """The seeds that order pods by size. Higher ones shuffle them, and seed 0 is the plain simulation."""
 NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 _OWNER_LEVELS = 3  # UnitedDeployment, Deployment, ReplicaSet
-_RECORDED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, EventRecorded})
+_RECORDED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, EventRecorded, DrainContinued})
 _NO_KEY = ("", "", "")
 
 
@@ -107,6 +111,11 @@ class _NoDepartures(Departures):
         pass
 
 
+def build_drain(names: Iterable[str]) -> DrainNodes:
+    """Return the drain of nodes for which a question's options have been checked."""
+    return DrainNodes(tuple(names), force=True, delete_emptydir_data=True)
+
+
 def describe_step_limit(max_steps: int) -> Parts:
     return f"{count(max_steps, 'step')} (", Mention("max_steps"), ")"
 
@@ -123,6 +132,7 @@ class Run(SettlingRun):
     `disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each. `bound_us`:
     when each pod got its node. `bound_seq` and `deleted_seq`: the event at which each name was first bound, or deleted.
     `removed_us`: when each node was deleted. `switchovers`: what operators did about their primaries.
+    `drain_waits`: from a node's last eviction until its drain has ended.
     `shared_claims`: by pod and claim, a pod on another node that may have kept its volume
     attached when the first was bound; where that is certain, the pod stays unready instead.
     `readiness`, once set to a list, gets the time, the pod and 1 or -1 whenever a pod starts or stops being ready.
@@ -166,34 +176,32 @@ class Run(SettlingRun):
         self.known_failures: KnownFailures | None = None  # new pods with those templates never become ready
         self.failing_pods: dict[str, str] = {}  # the cause of each such pod
         self._unstarted: list[str] = []
-        self._keeps_events, self._recorded = keep_events, _RECORDED
+        self._keeps_events = keep_events
         self._has_arrived: Callable[[], bool] | None = None  # ends the current `settle` early
         self._latest: dict[str, Pod] = {}
         self._evicted: dict[str, Pod] = {}  # as they were then: their labels may have changed during the run
         self._gone: list[Pod] = []
         self._pinned: list[str] = []
         self.switchovers: list[str] = []
+        self.drain_waits: list[tuple[int, int]] = []
+        self._evicted_us = simulation.now_us
+        self._terminating: list[ObjectKey] = []
         self.assumptions = assumptions
         self._failures, self._starter = Failures(), load_facts and ControllerStarter(load_facts)
         self._assume()
         self.after.seed += seed
         if seed:
             self._vary_queue_order()
+            self.after.order_evictions = lambda seq, pods: _order_items(seed, seq, pods, lambda pod: [pod])
 
     def _assume(self) -> None:
         state, assumptions = self.after, self.assumptions
-        state.stops_at_once = assumptions.stops_pods_at_once
+        state.ignores_deadlines = assumptions.keeps_pods_running
         state.is_shared |= not assumptions.reads_sensitive_values
         if assumptions.keeps_pods_running:
             state.departures = _NoDepartures()
         if assumptions.stands_in:
             keep_security_defaults(state)
-
-    def keep_grace_periods(self) -> None:
-        """From now on, let deleted pods hold their room for their grace periods."""
-        state = self.after
-        state.settings, state.stops_at_once = msgspec.structs.replace(state.settings, grace_periods=True), False
-        self._recorded = _RECORDED | {ObjectPatched}
 
     @cached_property
     def unchecked_uses(self) -> dict[str, Kind]:
@@ -218,10 +226,9 @@ class Run(SettlingRun):
                 assert old is not None
                 objects.patch(state, kind, old, body)
             case "delete":
-                self.apply([DeleteNodes((key[2],)) if kind == "Node" else DeleteObject(*key, **body)])
+                self.apply([DeleteObject(*key, **body)])
             case "drain":
-                names, order = tuple(body["names"]), tuple(body["order"])
-                self.apply([DrainNodes(names, body["ignore_budgets"], OWN_GRACE_PERIOD, order)])
+                self.apply([build_drain(body["names"])])
             case "recreate":
                 old_manifest = state.get_manifest(key)
                 manifest = reset_pod(old_manifest)
@@ -302,15 +309,28 @@ class Run(SettlingRun):
         self.steps.append(Step(self.after.now_us, "settle"))
         self._settle()
 
-    def await_drains(self, names: Sequence[str]) -> int:
-        """Run until these nodes' evicted pods are gone, or nothing changes. Return the time of the last eviction."""
-        state = self.after
+    def await_drains(self, names: Sequence[str], max_requeues: float = inf) -> None:
+        """Run until the drains of these nodes have ended, or nothing changes.
+
+        Each node's pods requeue all Pending pods. If the rest would cause over `max_requeues`, they go together.
+        """
+        state, drains = self.after, self.after.node_timers.drains
+
+        def is_slow() -> bool:
+            return sum(len(turn.rest) for turn in drains.turns.values()) * len(state.queue) > max_requeues
+
         self.steps.append(Step(state.now_us, "settle", body={"names": list(names)}))
-        blocked = state.node_timers.drains.blocked
-        self._settle_until(lambda: not any(name in blocked for name in names))
-        evicted_us = state.now_us
-        self._settle_until(lambda: not any(_has_stopping_pod(state, name) for name in names))
-        return evicted_us
+        if not is_slow():
+            self._settle_until(lambda: not drains.turns or (len(drains.ends) > 0 and is_slow()))
+        if is_slow():
+            waiting = [name for name in drains.list_waiting() if state.cluster.get("Node", "", name)]
+            for name in list(drains.turns):
+                drains.end_turn(name)
+            self.apply(build_drain([name]) for name in waiting)
+        if not drains.turns:
+            self._settle_until(lambda: not any(name in drains.blocked for name in names))
+            self._settle_until(lambda: not any(_has_stopping_pod(state, name) for name in reversed(names)))
+        self.drain_waits.append((self._evicted_us, state.now_us + POLL_US))
 
     def _settle_until(self, has_arrived: Callable[[], bool]) -> None:
         if not has_arrived():
@@ -394,13 +414,7 @@ class Run(SettlingRun):
 
     def order(self, items: Iterable[Any], get_pods: Callable[[Any], Iterable[Pod]]) -> list[Any]:
         """Return the items ordered by this run's seed: unchanged, by the size of their largest pod, or shuffled."""
-        found = list(items)
-        if self.seed in (SMALLEST_FIRST, LARGEST_FIRST):
-            found.sort(key=lambda one: max(map(_measure, get_pods(one)), default=0), reverse=self.seed == LARGEST_FIRST)
-        elif self.seed:
-            ranks = [draw(self.seed, self.after.seq, number, 2**32) for number in range(len(found))]
-            found = [found[number] for number in sorted(range(len(found)), key=ranks.__getitem__)]
-        return found
+        return _order_items(self.seed, self.after.seq, items, get_pods)
 
     # --- what other components would do -------------------------------------------------------------------------------
 
@@ -422,6 +436,11 @@ class Run(SettlingRun):
             if pod := state.pod(self._unstarted.pop()):
                 state.work.readying.remove(pod.key)
                 objects.patch(state, "Pod", pod, {"status": NOT_READY})
+        while self._terminating:
+            if (held := state.cluster.get(*(key := self._terminating.pop()))) and list_foreign_finalizers(held):
+                objects.patch(state, key[0], held, {"metadata": {"finalizers": None}})
+                finish_deletion(state, key, held)
+                self.flush()
         while self._gone:
             pod = self._gone.pop(0)
             if needs_copy(state, pod) and not pod.is_terminating and pod.key not in state.pods:
@@ -444,7 +463,7 @@ class Run(SettlingRun):
             self.events += events
         if self.readiness is not None:
             self.readiness += filter(None, map(self._follow_readiness, events))
-        if not (events := [event for event in events if type(event.happening) in self._recorded]):
+        if not (events := [event for event in events if type(event.happening) in _RECORDED]):
             return
         for event in events:
             match payload := event.happening:
@@ -454,11 +473,10 @@ class Run(SettlingRun):
                     key = "/".join(key_of("Pod", payload.manifest)[1:])
                     self._pinned.append(key)
                     self._note_bound(key, event)
-                case ObjectPatched(object_kind="Pod") if termination := read_termination(payload.patch):
-                    key, (cause, by) = f"{payload.namespace}/{payload.name}", termination
-                    self.deleted_seq.setdefault(key, event.seq)
-                    if cause == "preempted":
-                        self.victims[key] = by
+                case ObjectPatched() if termination := read_termination(payload.patch):
+                    self._note_terminating(payload, event, *termination)
+                case DrainContinued():
+                    self.drain_waits.append((self._evicted_us, event.at_us))
                 case EventRecorded() if payload.reason == SWITCHOVER:
                     self.switchovers.append(payload.message)
                 case ObjectDeleted(object_kind="Node"):
@@ -466,6 +484,8 @@ class Run(SettlingRun):
                 case ObjectDeleted(object_kind="Pod"):
                     key = f"{payload.namespace}/{payload.name}"
                     self.deleted_seq.setdefault(key, event.seq)
+                    if payload.cause == "evicted" and not payload.has_stopped:
+                        self._evicted_us = event.at_us
                     evicted = self._evicted.pop(key, None)
                     if pod := evicted or self._latest.get(key) or self.before.pod(key):
                         if payload.cause == "preempted" or (evicted and not is_node_bound(pod)):
@@ -475,6 +495,17 @@ class Run(SettlingRun):
                         if payload.cause == "preempted" and not payload.has_stopped:
                             self.victims[key] = payload.by
         super()._record(events)
+
+    def _note_terminating(self, change: ObjectPatched, event: Event, cause: str, by: str) -> None:
+        self._terminating.append((change.object_kind, change.namespace, change.name))
+        if change.object_kind != "Pod":
+            return
+        key = f"{change.namespace}/{change.name}"
+        self.deleted_seq.setdefault(key, event.seq)
+        if cause == "preempted":
+            self.victims[key] = by
+        elif cause == "evicted":
+            self._evicted_us = event.at_us
 
     def _follow_readiness(self, event: Event) -> tuple[int, Pod, int] | None:
         match payload := event.happening:
@@ -518,10 +549,19 @@ class Run(SettlingRun):
         keys = (("Node", "", node.name) for node in self.before.objects("Node"))
         return [key[2] for key in keys if key not in deleted and self.after.cluster.get(*key) is None]
 
-    def evict(self, pod: Pod, **options: int) -> None:
-        """`options` are those of `DeleteObject`."""
+    def evict(self, pod: Pod) -> None:
         self._evicted[pod.key] = pod
-        self.change("delete", get_key("Pod", pod), {"cause": "evicted", "by": pod.node_name, **options})
+        self.change("delete", get_key("Pod", pod), {"cause": "evicted", "by": pod.node_name})
+
+
+def _order_items(seed: int, seq: int, items: Iterable[Any], get_pods: Callable[[Any], Iterable[Pod]]) -> list[Any]:
+    found = list(items)
+    if seed in (SMALLEST_FIRST, LARGEST_FIRST):
+        found.sort(key=lambda one: max(map(_measure, get_pods(one)), default=0), reverse=seed == LARGEST_FIRST)
+    elif seed:
+        ranks = [draw(seed, seq, number, 2**32) for number in range(len(found))]
+        found = [found[number] for number in sorted(range(len(found)), key=ranks.__getitem__)]
+    return found
 
 
 def _wait_unless(has_arrived: Callable[[], bool], wait: Wait, state: Simulation) -> int | None:
@@ -529,7 +569,7 @@ def _wait_unless(has_arrived: Callable[[], bool], wait: Wait, state: Simulation)
 
 
 def _has_stopping_pod(state: Simulation, node: str) -> bool:
-    return any(is_stopping(info.pod) and not is_node_bound(info.pod) for info in state.cluster.pods_on(node))
+    return any(map(is_stopping, list_drained_pods(state, node)))
 
 
 def _find_ready(state: Simulation, key: str) -> Pod | None:

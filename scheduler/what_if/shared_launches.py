@@ -43,4 +43,4 @@ def _rename_node(state: Simulation, node: Node, name: str) -> None:
         pod = state.get_manifest(pod_key := get_key("Pod", info.pod))
         state.handle(DeleteObject(*pod_key, cause="rescheduled"))
         state.handle(AddObject("Pod", merge_patch(pod, {"spec": {"nodeName": name}})))
-    state.handle(DeleteObject(*key))
+    state.handle(DeleteObject(*key, is_requeued=True))

@@ -27,11 +27,11 @@ HARM = re.compile(r"short of pods|ready|Pending|lost|lose|fail|not run|not finis
 def commit_case(cluster, case):
     key = identify_manifest(case.manifest)
     if case.action == "drain":
-        return services.nodes_drain(cluster.pk, [key[2]], ignore_budgets=False, requeues=False)
+        return services.nodes_drain(cluster.pk, [key[2]])
     if case.action != "delete":
         return services.objects_apply(cluster.pk, [case.manifest])
     if key[0] == "Node":
-        return services.node_delete(cluster.pk, key[2], requeues=False)
+        return services.objects_delete(cluster.pk, [("Node", "", key[2])])
     return services.objects_delete(cluster.pk, [key])
 
 
@@ -87,13 +87,13 @@ class EditSequence:
             case "delete" if pods:
                 services.objects_delete(pk, [self.draw.choice(pods)])
             case "drain":
-                services.nodes_drain(pk, [self.draw.choice(nodes)], ignore_budgets=False, requeues=False)
+                services.nodes_drain(pk, [self.draw.choice(nodes)])
             case "scale":
                 services.objects_apply(pk, [build.deployment("other", self.draw.choice([1, 3, 30]), "500m")])
             case "node":
                 services.objects_apply(pk, [build.node(f"c{place}", "b", 8)])
             case "remove":
-                services.node_delete(pk, self.draw.choice(nodes), requeues=False)
+                services.objects_delete(pk, [("Node", "", self.draw.choice(nodes))])
             case _:
                 services.objects_apply(pk, [a_pod(f"bare-{place}", cpu=self.draw.choice(["100m", "99"]))])
 

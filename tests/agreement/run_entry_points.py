@@ -42,7 +42,7 @@ class Change:
     def edit(self, cluster):
         key = identify_manifest(self.manifest)
         if self.action == "drain":
-            return services.nodes_drain(cluster.pk, [key[2]], ignore_budgets=False, graceful=True)
+            return services.nodes_drain(cluster.pk, [key[2]])
         if self.action == "delete":
             return services.objects_delete(cluster.pk, [key], grace_period_seconds=-1)
         if self.action == "patch":

@@ -83,7 +83,7 @@ EDITS = {
     "requeue": ("pods", lambda pk: pods_requeue(pk, ["default/web-0"])),
     "cordon": ("nodes", lambda pk: services.nodes_cordon(pk, ["a"])),
     "drain": ("nodes", lambda pk: services.nodes_drain(pk, ["a"])),
-    "delete a node": ("nodes", lambda pk: services.node_delete(pk, "a")),
+    "delete a node": ("nodes", lambda pk: services.objects_delete(pk, [("Node", "", "a")])),
 }
 
 
@@ -142,7 +142,7 @@ def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, adm
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *rules])
     preview = admin_client.get("/c/test/nodes/a/drain/", {"budgets": "ignore" * deletes}).context["preview"]
     assert (preview.result.verdict, [part.title for part in preview.parts]) == ("fails", ["1 pod cannot be evicted"])
-    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=deletes, requeues=False)
+    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=deletes)
     forecast, state = play(cluster)
     assert (forecast.verdict, state.pod("default/web-0").node_name) == ("fails", "a")
     assert "denied request" in forecast.text
@@ -153,7 +153,7 @@ def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, adm
 
 def test_an_eviction_that_a_policy_may_deny_is_doubted(tmp_path):
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("params.allows", "pods/eviction")])
-    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, requeues=False)
+    services.nodes_drain(cluster.pk, ["a"])
     forecast, state = play(cluster)
     assert (forecast.verdict, state.pod("default/web-0")) == ("unknown", None)
 
@@ -289,7 +289,7 @@ WAYS_TO_LOSE = {
     "the admin": lambda client, cluster: run_action(
         client, Node, "drain", Node.objects.filter(name="a"), _confirmed="1", graceful="on"
     ),
-    "a graceful drain": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"], graceful=True),
+    "a graceful drain": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
     "a drain that requeues": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
     "a deletion": lambda client, cluster: services.objects_delete(cluster.pk, [("Pod", "default", "once-0")]),
 }
@@ -368,7 +368,7 @@ def test_a_policy_denies_a_copy_too(tmp_path):
     objects = [*NODES, pod("db-0", "a", owner=("db.example.com/v1", "Database", "db")), *NO_PODS]
     assert ask(objects, "drain", nodes=("a",)).verdict == "fails"
     cluster = import_objects(tmp_path, objects)
-    services.nodes_drain(cluster.pk, ["a"], requeues=False)
+    services.nodes_drain(cluster.pk, ["a"])
     forecast, state = play(cluster)
     assert (forecast.verdict, dict(state.pods)) == ("fails", {})
 

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+import msgspec
+
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.commands import (
     AddObject,
@@ -45,7 +47,8 @@ class Scenario:
     """Pods are named without their namespace, `default`. `log` holds every event; times are seconds since the start."""
 
     def __init__(self, settings: Settings | None = None, configuration: Manifest | None = None, seed: int = 1) -> None:
-        self.simulation, self.log = Simulation.create("test", seed, START_US, configuration, settings)
+        fields = {"grace_periods": None} | msgspec.to_builtins(settings or {})
+        self.simulation, self.log = Simulation.create("test", seed, START_US, configuration, fields)
 
     def do(self, command: Command) -> list[Event]:
         events = self.simulation.handle(command)

@@ -12,7 +12,7 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.pod_label_index import PodLabelIndex
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.commands import AddObject, DeleteNodes, DeleteObject, DrainNodes, UpdateObject
+from scheduler.engine.commands import AddObject, DeleteObject, DrainNodes, UpdateObject
 from scheduler.engine.controllers.injection import ANNOTATION
 from scheduler.engine.errors import Refused
 from scheduler.engine.labels import label_selector, map_selector, selector
@@ -106,7 +106,7 @@ def change_cluster(state, draw):
         lambda: write(state, "PriorityClass", "usual", **priority),
         lambda: delete(state, draw, draw.choice(["PodDisruptionBudget", "ReplicaSet"])),
         lambda: state.handle(DrainNodes((choose(state, draw, "Node").name,))),
-        lambda: state.handle(DeleteNodes((choose(state, draw, "Node").name,))),
+        lambda: state.handle(DeleteObject("Node", "", choose(state, draw, "Node").name)),
         lambda: add_node(state, draw),
     ]
     return draw.choice(changes)() + replace_pod(state, draw, choose(state, draw, "Pod"))

@@ -5,7 +5,7 @@ import random
 import pytest
 from msgspec.structs import replace
 
-from scheduler.engine.commands import AddObject, CompleteDeletions, DeleteNodes, DeleteObject, DrainNodes
+from scheduler.engine.commands import AddObject, CompleteDeletions, DeleteObject, DrainNodes
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.simulation.fork import fork
@@ -164,7 +164,7 @@ def test_a_node_takes_neither_its_registration_nor_its_machine_s_owner_with_it()
     world.add("CSINode", own(a_csi_node("n0"), node))
     world.add("Service", own(A, node))
     world.do(DeleteObject("NodePool", "", "pool"))
-    world.do(DeleteNodes(("n0",)))
+    world.do(DeleteObject("Node", "", "n0"))
     assert [len(world.simulation.objects(kind)) for kind in ("NodeClaim", "CSINode", "Service")] == [1, 1, 0]
 
 
@@ -203,7 +203,7 @@ def test_pods_that_own_each_other_survive_every_way_to_lose_one(seed):
     world.run(chance.choice([0, 10]))
     out_of_service = {"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"}
     patch_node(world, "n0", spec={"taints": chance.choice([[], [REPAIR], [out_of_service]])})
-    world.do(chance.choice([DrainNodes(("n1",)), DeleteNodes(("n1",)), DrainNodes(("n1",), grace_seconds=5)]))
+    world.do(chance.choice([DrainNodes(("n1",)), DeleteObject("Node", "", "n1"), DrainNodes(("n1",), grace_seconds=5)]))
     world.run(400)
     owners = {owner.name for pod in world.pods for owner in pod.metadata.owner_references or ()}
     assert owners <= set(world.names())

@@ -9,7 +9,6 @@ from scheduler.analysis.idle import describe_blocked_drains
 from scheduler.engine.commands import (
     OWN_GRACE_PERIOD,
     CreateObject,
-    DeleteNodes,
     DeleteObject,
     DrainNodes,
     LoadScenario,
@@ -271,7 +270,7 @@ def test_pods_are_not_ready_while_their_node_is_not():
     "release",
     [
         lambda world: set_condition(world, "n0", "True"),
-        lambda world: world.do(DeleteNodes(("n0",))),
+        lambda world: world.do(DeleteObject("Node", "", "n0")),
         lambda world: patch_node(
             world, "n0", spec={"taints": [{**REPAIR, "key": "node.kubernetes.io/out-of-service"}]}
         ),

@@ -20,7 +20,8 @@ class World:
     """`log`: every event so far."""
 
     def __init__(self, nodes: int = 3, **settings: Any) -> None:
-        self.simulation, created = Simulation.create("world", 7, START_US, {}, {"controllers": True, **settings})
+        settings = {"controllers": True, "grace_periods": None, **settings}
+        self.simulation, created = Simulation.create("world", 7, START_US, {}, settings)
         self.log: list[Event] = list(created)
         for number in range(nodes):
             self.add("Node", a_node(f"n{number}", labels={"zone": f"z{number}"}))

@@ -12,7 +12,7 @@ PAGE = (Path(__file__).parents[2] / "docs/reference/python-api.md").read_text()
 INTERNAL_SERVICES = set(
     """
     NOTHING_TO_REDO Busy Committed Redoable Stepped Undoable clock_advance cluster_delete cluster_reset controllers_step
-    controllers_switch cycle_step_phase event_step node_clone node_delete nodes_cordon objects_change objects_delete
+    controllers_switch cycle_step_phase event_step node_clone nodes_cordon objects_change objects_delete
     pods_activate profile_change redoable run_speed scenario_cancel scenario_load undo_to undoable undoables
     """.split()  # noqa: SIM905
 )

@@ -59,7 +59,7 @@ def play_stored(run, folder):
     for step in run["steps"]:
         if step["action"] == "drain":
             _run_until(cluster, step["at"], steps, folder)
-            services.nodes_drain(cluster.pk, [step["object"]["metadata"]["name"]], ignore_budgets=False, graceful=True)
+            services.nodes_drain(cluster.pk, [step["object"]["metadata"]["name"]])
             steps = []
         else:
             steps.append(step)

@@ -90,8 +90,8 @@ def make_random_edit(cluster, rng):
         lambda: services.objects_apply(pk, [a_node(name)]),
         lambda: save_objects(pk, [a_pod(f"{name}-b"), a_pod(f"{name}-a")], {}),
         lambda: services.nodes_cordon(pk, [node]),
-        lambda: services.nodes_drain(pk, [node], ignore_budgets=rng.random() < 0.5, graceful=rng.random() < 0.5),
-        lambda: services.node_delete(pk, node),
+        lambda: services.nodes_drain(pk, [node], ignore_budgets=rng.random() < 0.5),
+        lambda: services.objects_delete(pk, [("Node", "", node)]),
         lambda: patch(cluster, ("Node", "", node), {"spec": {"taints": [taint]}}),
         lambda: patch(cluster, ("Node", "", node), {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}),
     ]

@@ -13,6 +13,7 @@ from dashboard.api.v1.auth import get_cluster, require_permissions
 from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.parameters import NAME_PATTERN, ClusterName, ObjectName, Page, Paging, paginate
 from scheduler import services
+from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.events import ObjectDeleted, ObjectPatched, read_termination
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey, merge_patch
@@ -178,7 +179,7 @@ def delete_object(
     kind: Kind,
     name: ObjectName,
     namespace: Namespace = "default",
-    grace_period_seconds: _GracePeriod = 0,
+    grace_period_seconds: _GracePeriod = OWN_GRACE_PERIOD,
 ) -> Any:
     """Delete an object together with what it owns or contains. The response lists everything that was deleted."""
     row = get_cluster(request, cluster, WRITE)

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dashboard.board.dock.selections import Selected, find_label_selector, list_selected_nodes
 from dashboard.board.edits.menu import read_latest_result
 from scheduler.analysis.stepping import LoadFacts
-from scheduler.engine.commands import AT_ONCE_IF_READY, DrainNodes
+from scheduler.engine.commands import DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import count
@@ -63,7 +63,7 @@ def _build_drain_change(names: tuple[str, ...], name: str, subject: str, *, igno
     remark = ", ignoring budgets" if ignore_budgets else ""
     started, finished = f"Started a drain of {subject}{remark}", f"Drained {subject}{remark}"
     purpose = Purpose(f"Drain {name}{remark}", summary=started, finished_summary=finished)
-    drain = DrainNodes(names, ignore_budgets, AT_ONCE_IF_READY, requeues=False)
+    drain = DrainNodes(names, ignore_budgets, force=True, delete_emptydir_data=True)
     return TriedChange(lambda state, _: state.handle(drain), purpose, is_drain=True)
 
 

@@ -56,7 +56,7 @@ def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> Tried
     is_forced = shown is not None and (pod := shown.pod(format_name(key))) and needs_forced_deletion(shown, pod)
     name = format_name(key)
     purpose = Purpose(f"Force-delete {name}", summary=f"Force-deleted `{name}`") if is_forced else Purpose()
-    return TriedChange(lambda state, _: delete_objects(state, [key], 0, requeues=False), purpose)
+    return TriedChange(lambda state, _: delete_objects(state, [key], 0), purpose)
 
 
 def build_one_more(state: Simulation, key: ObjectKey, *, may_add_pods: bool) -> tuple[TriedChange, ObjectKey | None]:

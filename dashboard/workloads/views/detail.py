@@ -22,7 +22,8 @@ from scheduler.analysis.more_replicas import has_replicas
 from scheduler.analysis.placement.summaries import REPLAY_CAVEAT
 from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.analysis.workloads import WorkloadSummary, find_object, find_top_owner
-from scheduler.engine.commands import AT_ONCE_IF_READY, DrainNodes
+from scheduler.engine.commands import OWN_GRACE_PERIOD as AT_ONCE_IF_READY
+from scheduler.engine.commands import DrainNodes
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER

@@ -148,7 +148,7 @@ class Facts:
                 self._actor = None
             case events.CycleFinished():
                 self._read_cycle(change)
-            case events.Reconciled() | events.DrainRetried():
+            case events.Reconciled() | events.DrainRetried() | events.DrainContinued():
                 self._actor = event
             case events.ScenarioStepPlayed():
                 self._actor = event

@@ -3,14 +3,14 @@
 from collections.abc import Iterable
 
 from scheduler.engine.clock import LATEST_US, parse_time, to_rfc3339
-from scheduler.engine.commands import DeleteNodes, UpdateObject
+from scheduler.engine.commands import UpdateObject
 from scheduler.engine.events import ReconcilePlanned
 from scheduler.engine.objects import Node, ObjectKey, merge_patch
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.state import objects
 from scheduler.engine.state.node_copies import EMPTY_SINCE, LAUNCHED_BY, STARTING
-from scheduler.engine.state.nodes import delete_nodes
+from scheduler.engine.state.nodes import delete_node
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 
@@ -41,4 +41,4 @@ def plan_removal(state: SimulationState, key: ObjectKey, times_us: Iterable[int]
 def remove_empty_node(state: SimulationState, node: Node) -> None:
     for pod in [info.pod for info in state.cluster.pods_on(node.name) if info.pod.is_terminating]:
         remove(state, *get_key("Pod", pod), cause="node deleted", by=f"Node/{node.name}")
-    delete_nodes(state, DeleteNodes((node.name,)))
+    delete_node(state, node.name, is_forced=True, is_immediate=True)

@@ -7,24 +7,12 @@ from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, namespace_of
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner
-from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.removal import BY_USER
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import collect_gracefully, recreate_pod
 
 OPERATOR = "Operator"
 """The kind of the keys under which operators are reconciled. It is not a kind of object."""
-
-
-def name_deleter(state: SimulationState, key: ObjectKey) -> str:
-    """Return the `by` of a user's deletion.
-
-    It sets an operator's pod apart from those that the operator removes, and a claim from one that a fix replaces.
-    """
-    if key[0] == "PersistentVolumeClaim" and state.settings.controllers:
-        return BY_USER
-    pod = state.cluster.get(*key)
-    return BY_USER if isinstance(pod, Pod) and find_pod_operator(pod) and not pod.is_finished else ""
 
 
 def track_deletion(state: SimulationState, key: ObjectKey, old: KubernetesObject, by: str) -> None:

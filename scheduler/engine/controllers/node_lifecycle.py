@@ -16,6 +16,7 @@ from scheduler.engine.objects.pods import PodCondition, build_condition_patch, g
 from scheduler.engine.objects.pods import get_readiness as get_pod_readiness
 from scheduler.engine.state import objects, termination
 from scheduler.engine.state.bindings import confirm_binding
+from scheduler.engine.state.draining import continue_drain, retry_drains
 from scheduler.engine.state.node_conditions import (
     UNREADY_TAINTS,
     ZoneHealth,
@@ -25,7 +26,6 @@ from scheduler.engine.state.node_conditions import (
     is_out_of_service,
     measure_toleration,
 )
-from scheduler.engine.state.nodes import collect_orphaned_pod, retry_drains
 from scheduler.engine.state.operator_pods import switch_primaries
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
@@ -97,12 +97,14 @@ def run_node_timers(state: SimulationState) -> None:
             _check_nodes(state)
         elif timer.action == "drain":
             retry_drains(state)
+        elif timer.action == "turn":
+            continue_drain(state, state.node_timers.drains.ends.first(state.now_us) or "")
         elif timer.action == "confirm":
             confirm_binding(state, state.pods[timer.pod])
         elif timer.action == "stop":
             termination.remove_stopped_pod(state, state.pods[timer.pod])
         elif is_orphaned(state, state.pods[timer.pod]):
-            collect_orphaned_pod(state, state.pods[timer.pod])
+            termination.evict_pods(state, [state.pods[timer.pod]], 0)
         else:
             _end_toleration(state, state.pods[timer.pod])
 

@@ -9,7 +9,6 @@ import msgspec
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.updates import find_errors, find_node_change, find_update_errors, keep_identity
 from scheduler.engine.commands import (
-    OWN_GRACE_PERIOD,
     CreateObject,
     DeleteObject,
     DrainNodes,
@@ -17,7 +16,6 @@ from scheduler.engine.commands import (
     UpdateObject,
 )
 from scheduler.engine.controllers.creation import build_admission_context
-from scheduler.engine.controllers.deletions import name_deleter
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.errors import Invalid, Refused, list_added_errors
 from scheduler.engine.objects import (
@@ -37,15 +35,10 @@ from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.scenario import DRAIN, ScenarioStep
 from scheduler.engine.simulation.changes import create_object, update_object
 from scheduler.engine.state import objects, termination
+from scheduler.engine.state.deletion import delete_object
+from scheduler.engine.state.draining import drain_nodes, list_drained_pods, try_evictions
 from scheduler.engine.state.job_failures import JOB_BACKOFF
-from scheduler.engine.state.nodes import (
-    CORDON,
-    check_cordon,
-    delete_node_gracefully,
-    drain_nodes,
-    evict_from_node,
-    with_cordon,
-)
+from scheduler.engine.state.nodes import CORDON, check_cordon, with_cordon
 from scheduler.engine.state.policies import check_creation, check_deletion, check_update, explain_refusal
 from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.removal import check_deletable
@@ -157,23 +150,20 @@ def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
     _get_target(state, step)
     check_deletable(step.key)
     check_deletion(state, step.key)
-    if step.kind == "Node":
-        return partial(delete_node_gracefully, state, step.name)
-    deletion = DeleteObject(*step.key, by=name_deleter(state, step.key), grace_seconds=OWN_GRACE_PERIOD)
-    return partial(termination.delete, state, deletion)
+    return partial(delete_object, state, DeleteObject(*step.key))
 
 
 def _prepare_drain(state: SimulationState, step: ScenarioStep) -> _Effect:
     _get_target(state, step)
     check_cordon(state, step.name)
-    return partial(drain_nodes, state, DrainNodes((step.name,), grace_seconds=OWN_GRACE_PERIOD))
+    return partial(drain_nodes, state, DrainNodes((step.name,), force=True, delete_emptydir_data=True))
 
 
 def _prepare_drain_retry(state: SimulationState, step: ScenarioStep) -> _Effect:
     node = _get_target(state, step)
     if not isinstance(node, Node) or not node.spec.unschedulable:
         raise Refused(f"{step.object} was uncordoned")
-    return partial(evict_from_node, state, step.name, grace_seconds=step.grace_seconds)
+    return partial(try_evictions, state, list_drained_pods(state, step.name), step.grace_seconds)
 
 
 def _take_given(before: Manifest, given: Manifest) -> Manifest:

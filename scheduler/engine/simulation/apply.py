@@ -22,7 +22,7 @@ from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.settings import NodeGroupSize
-from scheduler.engine.state.drains import Drain, Drains
+from scheduler.engine.state.drains import Drain, DrainOptions, Drains, Turn
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import is_orphaned
@@ -155,6 +155,8 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         state.node_timers.forget(old.key)
         if state.node_timers.drains.blocked:
             state.node_timers.drains.forget_pod(old.node_name, uid_of(old))
+        if state.node_timers.drains.turns:
+            state.node_timers.drains.stop_awaiting(old.node_name, [uid_of(old)], state.now_us)
         _untrack_bound_pod(state, old)
     elif isinstance(old, Node):
         _track_stops(state, old)
@@ -203,6 +205,8 @@ def _track_node(state: SimulationState, old: Node, new: Node) -> None:
         _track_stops(state, new)
     if not new.spec.unschedulable:
         timers.drains.remove(new.name)
+        if turn := timers.drains.turns.get(new.name):
+            timers.drains.stop_awaiting(new.name, turn.uids, state.now_us)
     if not is_down(new):
         timers.down_seqs.pop(new.name, None)
     elif not is_down(old):
@@ -217,6 +221,8 @@ def _track_stops(state: SimulationState, node: Node) -> None:
 def _pod_replaced(state: SimulationState, old: Pod, new: Pod) -> None:
     if new.is_finished:
         state.node_timers.evictions.remove(new.key)
+        if state.node_timers.drains.turns and not new.is_terminating:
+            state.node_timers.drains.stop_awaiting(new.node_name, [uid_of(new)], state.now_us)
     if old.is_terminating or new.is_terminating:
         track_stop(state, new)
     queue = state.queue
@@ -370,6 +376,20 @@ def _scenario_cancelled(state: SimulationState, happening: events.ScenarioCancel
 def _block_drain(state: SimulationState, happening: events.DrainBlocked) -> None:
     uids, failed_uids = tuple(happening.uids), tuple(happening.failed_uids or ())
     state.node_timers.drains.add(Drain(happening.node, uids, happening.grace_seconds, state.now_us, failed_uids))
+    state.node_timers.drains.stop_awaiting(happening.node, failed_uids, state.now_us)
+
+
+def _queue_drain(state: SimulationState, happening: events.DrainQueued) -> None:
+    options = DrainOptions(*(getattr(happening, name) for name in DrainOptions._fields))
+    state.node_timers.drains.begin_turn(Turn(happening.node, tuple(happening.uids), tuple(happening.rest), options))
+
+
+def _continue_drain(state: SimulationState, happening: events.DrainContinued) -> None:
+    drains = state.node_timers.drains
+    turn = drains.end_turn(happening.finished)
+    if turn and happening.node:
+        rest = turn.rest[turn.rest.index(happening.node) + 1 :]
+        drains.begin_turn(Turn(happening.node, tuple(happening.uids), rest, turn.options))
 
 
 def _retry_drain(state: SimulationState, happening: events.DrainRetried) -> None:
@@ -455,6 +475,8 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.NodesChecked: _finish_node_check,
     events.DrainBlocked: _block_drain,
     events.DrainRetried: _retry_drain,
+    events.DrainQueued: _queue_drain,
+    events.DrainContinued: _continue_drain,
     events.EventRecorded: _event_recorded,
     events.ResetDone: _reset,
     events.GapObserved: _event_recorded,

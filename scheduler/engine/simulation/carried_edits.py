@@ -1,7 +1,7 @@
 """Plays the edits that an edit in the past has carried over from the old run. Each plays whole or not at all."""
 
 from collections.abc import Callable, Iterator
-from typing import cast
+from typing import Any, cast
 
 import msgspec
 
@@ -18,7 +18,8 @@ from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.scenario import CarriedCommand, CarriedEdit, ScenarioStep
 from scheduler.engine.simulation.actions import check_edit
 from scheduler.engine.simulation.changes import OBJECT_HANDLERS, update_object
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.fork import fork_for_run
+from scheduler.engine.simulation.old_commands import OLD_HANDLERS, OldCommand
 from scheduler.engine.simulation.ties import choose_winner
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.engine.state.policies import check_creation, check_deletion, check_update, explain_refusal
@@ -26,7 +27,13 @@ from scheduler.engine.state.state import SimulationState
 
 CARRIED_COMMANDS = frozenset(
     command.__struct_config__.tag
-    for command in (*OBJECT_HANDLERS, commands.LoadScenario, commands.CancelScenario, commands.ChooseTieWinner)
+    for command in (
+        *OBJECT_HANDLERS,
+        *OLD_HANDLERS,
+        commands.LoadScenario,
+        commands.CancelScenario,
+        commands.ChooseTieWinner,
+    )
 )
 _SeparateArrival = Callable[[SimulationState], None]
 
@@ -67,8 +74,7 @@ def _is_due(state: SimulationState, step: ScenarioStep) -> bool:
 
 def _find_refusal(state: SimulationState, number: int, edit: CarriedEdit) -> str:
     """Try the edit on a copy, which has no stored manifests, so that a run and its forecast decide alike."""
-    trial = fork(state, autoscalers=True)
-    trial.stops_at_once = state.stops_at_once
+    trial = fork_for_run(state)
     try:
         _play_commands(trial, number, edit, lambda state: None)
     except (Refused, Invalid) as error:
@@ -86,7 +92,8 @@ def _play_command(
 ) -> commands.Command:
     if carried.arrives_later:
         separate_arrival(state)
-    command = msgspec.convert({**carried.fields, "manifest": carried.manifest, "steps": ()}, commands.Command)
+    fields = {**carried.fields, "manifest": carried.manifest, "steps": ()}
+    command: Any = msgspec.convert(fields, commands.Command | OldCommand)
     match command:
         case commands.UpdateObject():
             _repeat_update(state, command, carried.base or {})
@@ -101,20 +108,12 @@ def _play_command(
         case commands.CreateObject() if command.kind != "Pod":
             check_creation(state, command.kind, command.manifest)
             OBJECT_HANDLERS[type(command)](state, command)
-        case commands.DeleteObject() | commands.DeleteNodes():
-            _check_deletions(state, command)
+        case commands.DeleteObject():
+            check_deletion(state, (command.kind, command.namespace, command.name))
             OBJECT_HANDLERS[type(command)](state, command)
         case _:
-            OBJECT_HANDLERS[type(command)](state, command)
+            (OBJECT_HANDLERS | OLD_HANDLERS)[type(command)](state, command)
     return cast(commands.Command, command)
-
-
-def _check_deletions(state: SimulationState, command: commands.DeleteObject | commands.DeleteNodes) -> None:
-    if isinstance(command, commands.DeleteObject):
-        check_deletion(state, (command.kind, command.namespace, command.name))
-        return
-    for name in command.names:
-        check_deletion(state, ("Node", "", name))
 
 
 def _admit_again(state: SimulationState, command: commands.CreateObject) -> commands.CreateObject:

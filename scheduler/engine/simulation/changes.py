@@ -11,7 +11,6 @@ from scheduler.engine.commands import (
     AddObject,
     Command,
     CreateObject,
-    DeleteNodes,
     DeleteObject,
     DrainNodes,
     InitializeObjects,
@@ -46,11 +45,13 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.base import Manifest, get_nested, namespace_of
 from scheduler.engine.objects.kinds import identify
-from scheduler.engine.objects.pods import get_ready_condition, is_stopping
+from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.state import objects
+from scheduler.engine.state.deletion import delete_object, finish_deletion
 from scheduler.engine.state.disruption import sync_simulated_budgets
-from scheduler.engine.state.foreground import awaits_dependents, delete_object
-from scheduler.engine.state.nodes import delete_nodes, drain_nodes
+from scheduler.engine.state.draining import drain_nodes
+from scheduler.engine.state.finalizers import is_held
+from scheduler.engine.state.foreground import awaits_dependents
 from scheduler.engine.state.removal import orphan_dependents
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import keep_deletion
@@ -96,17 +97,19 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
     """Replace an object, and let the controllers react. Raises as `objects.update` does."""
     kind, manifest = command.kind, command.manifest
     old = state.cluster.get(*identify(kind, objects.decode_manifest(kind, manifest)))
+    if old is not None and is_held(old):
+        command = UpdateObject(kind, manifest := keep_deletion(manifest, old))
     if isinstance(old, Node) and state.settings.has_node_lifecycle:
         objects.update(state, UpdateObject(kind, add_condition_taints(state, old, manifest)))
         react_to_node(state, old, old.name)
     elif isinstance(old, Pod):
-        objects.update(state, UpdateObject(kind, keep_deletion(manifest, old)) if is_stopping(old) else command)
+        objects.update(state, command)
         pull_new_images(state, old, state.pods[old.key])
         new = state.pods[old.key]
         if (old.node_name, old.spec.tolerations) != (new.node_name, new.spec.tolerations):
             check_placed_pod(state, new)
     elif old is not None and get_kind(kind).is_workload and awaits_dependents(old):
-        objects.update(state, UpdateObject(kind, keep_deletion(manifest, old)))
+        objects.update(state, command)
     else:
         objects.update(state, command)
         plan_autoscaler(state, key_of(kind, manifest))
@@ -126,6 +129,8 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
             sync_claims(state)
     if state.settings.controllers and old is not None:
         settle_owner(state, identify(kind, old), old.labels)
+    if old is not None and old.metadata.deletion_timestamp:
+        finish_deletion(state, identify(kind, old), old)
 
 
 def _orphan_dependents(state: SimulationState, command: OrphanDependents) -> None:
@@ -141,5 +146,4 @@ OBJECT_HANDLERS: dict[type[Command], Callable[[SimulationState, Any], None]] = {
     ActivatePods: objects.activate,
     InitializeObjects: initialize_objects,
     DrainNodes: drain_nodes,
-    DeleteNodes: delete_nodes,
 }

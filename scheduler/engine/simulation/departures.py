@@ -35,7 +35,7 @@ def end_due_pods(state: SimulationState) -> None:
             _finish_pod(state, pod, exit_code)
         else:
             record_pod_completion(state, pod)
-            remove(state, *get_key("Pod", pod), cause="completed")
+            remove(state, *get_key("Pod", pod), cause="completed", is_immediate=True)
 
 
 def record_pod_completion(state: SimulationState, pod: Pod) -> None:

@@ -28,6 +28,7 @@ from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.autoscalers import KIND as POD_AUTOSCALER
 from scheduler.engine.state.disruption import sync_all_budgets, sync_outdated_budgets
+from scheduler.engine.state.finalizers import is_held
 from scheduler.engine.state.foreground import awaits_dependents, continue_deletion
 from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.state import SimulationState
@@ -170,8 +171,10 @@ def _run_controller(state: SimulationState, key: ObjectKey) -> int:
         return take_turn(state, key)
     if key[0] == POD_AUTOSCALER:
         return reconcile_autoscaler(state, key)
-    if key[0] in _CONTROLLERS and awaits_dependents(state.cluster.get(*key)):
-        continue_deletion(state, key)
+    workload = state.cluster.get(*key)
+    if workload is not None and workload.metadata.deletion_timestamp and is_held(workload):
+        if awaits_dependents(workload):
+            continue_deletion(state, key)
         return 0
     if state.cluster.objects.get(POD_AUTOSCALER):
         keep_within_bounds(state, key)

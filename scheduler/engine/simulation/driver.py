@@ -6,7 +6,7 @@ from enum import StrEnum
 from itertools import count
 from typing import TypeAlias
 
-from scheduler.engine.commands import AdvanceClock, FinishCycle, PopPod, Schedule, StopPods
+from scheduler.engine.commands import AdvanceClock, FinishCycle, PopPod, Schedule
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.events import Event
@@ -76,8 +76,6 @@ class Driver:
         """Yield the events of each step. `stop` is checked before every step. Raises Refused."""
         simulation, start_us = self.simulation, self.simulation.now_us
         self.outcome = RunOutcome.STOPPED
-        if simulation.stops_at_once and len(simulation.node_timers.stops):
-            yield simulation.handle(StopPods())
         for steps in count():
             if stop is not None and stop():
                 return

@@ -28,7 +28,6 @@ def fork(of: _State, *, autoscalers: bool = False) -> _State:
 
     The cost grows with the number of nodes and pending pods, but not with the number of bound pods. Node
     autoscalers are paused unless `autoscalers` is set, because most dry runs ask about the nodes that exist.
-    Pods stop at once in the copy, so that a verdict does not depend on how long containers take.
     """
     copy = type(of)()
     copy.seq, copy.clock.now_us, copy.recorded_us = of.seq, of.clock.now_us, of.recorded_us
@@ -37,7 +36,7 @@ def fork(of: _State, *, autoscalers: bool = False) -> _State:
     copy.messages, copy.tally, copy.preempting = dict(of.messages), Tally.load(of.tally.dump()), set(of.preempting)
     copy.queue = of.queue.fork(of.pods)
     copy.departures, copy.agenda = of.departures.copy(), _copy_agenda(of)
-    copy.node_timers, copy.stops_at_once = NodeTimers(of.node_timers.dump()), True
+    copy.node_timers, copy.ignores_deadlines = NodeTimers(of.node_timers.dump()), True
     copy.configure(of.configuration, msgspec.to_builtins(of.settings))
     copy.cluster = of.cluster.fork()
     copy.owners = None if of.owners is None else of.owners.copy()
@@ -55,9 +54,9 @@ def fork(of: _State, *, autoscalers: bool = False) -> _State:
 
 
 def fork_for_run(of: _State) -> _State:
-    """Return a fork that goes on as the simulation itself would, with its autoscalers and grace periods."""
+    """Return a fork that goes on as the simulation itself would, with its autoscalers and progress deadlines."""
     copy = fork(of, autoscalers=True)
-    copy.stops_at_once = of.stops_at_once
+    copy.ignores_deadlines = of.ignores_deadlines
     return copy
 
 

@@ -32,7 +32,7 @@ def load(state: SimulationState, command: LoadScenario) -> None:
 
 
 def cancel(state: SimulationState, command: CancelScenario) -> None:
-    if not len(state.agenda) and not state.node_timers.drains.blocked:
+    if not len(state.agenda) and not state.node_timers.drains.is_unfinished:
         raise Refused("No scenario is running.")
     state.emit(ScenarioCancelled(len(state.agenda)))
 

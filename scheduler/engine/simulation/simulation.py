@@ -30,7 +30,6 @@ from scheduler.engine.commands import (
     RecordBinding,
     RecordFailure,
     Schedule,
-    StopPods,
 )
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import complete_deletions
@@ -51,7 +50,6 @@ from scheduler.engine.simulation import cycles as simulation_cycles
 from scheduler.engine.simulation import time as simulation_time
 from scheduler.engine.simulation.queue_plugins import build_gates, build_hints, run_pre_enqueue
 from scheduler.engine.state import objects as simulation_objects
-from scheduler.engine.state import termination
 from scheduler.engine.state.moves import MOVING_EVENTS
 from scheduler.engine.state.state import SimulationState
 
@@ -78,9 +76,13 @@ class Simulation(SimulationState):
         configuration: Mapping[str, Any] | None = None,
         settings: Mapping[str, Any] | Settings | None = None,
     ) -> tuple[Simulation, list[Event]]:
-        """Create an empty cluster and return it with its first event. Raises Invalid for invalid arguments."""
+        """Create an empty cluster and return it with its first event. Raises Invalid for invalid arguments.
+
+        It has the node lifecycle, and grace periods unless the settings switch them off.
+        """
         simulation = cls()
         plain = msgspec.to_builtins(settings) if isinstance(settings, Settings) else dict(settings or {})
+        plain.setdefault("grace_periods", True)
         check_configuration(dict(configuration or {}), plain)
         if not -LATEST_US < start_us <= LATEST_US:
             raise Invalid("must be before the year 9999", "start_us")
@@ -207,7 +209,6 @@ def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
 
 _HANDLERS: dict[type[Command], Callable[[Simulation, Any], None]] = {
     **changes.OBJECT_HANDLERS,
-    StopPods: termination.stop_pods,
     CompleteDeletions: complete_deletions,
     PopPod: simulation_cycles.pop,
     ReachPhase: simulation_cycles.reach_phase,

@@ -28,7 +28,7 @@ def _is_rolling_out(deployment: Workload) -> bool:
 
 def get_next_deadline_us(state: SimulationState) -> int | None:
     """No deadline passes in a dry run, whose durations are assumed."""
-    if state.stops_at_once or not state.departures.is_running:
+    if state.ignores_deadlines:
         return None
     return state.work.deadlines.next_us()
 

@@ -1,12 +1,13 @@
-"""The drains that disruption budgets hold up."""
+"""The unfinished drains: those that disruption budgets hold up, and the nodes that wait for their turn."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
-from scheduler.engine.clock import SECOND_US, first_tick_from
+from scheduler.engine.clock import LATEST_US, SECOND_US, first_tick_from
 from scheduler.engine.state.work import DueQueue
 
 RETRY_US = 5 * SECOND_US
+POLL_US = SECOND_US  # kubectl checks this often whether the evicted pods are gone
 
 
 class Drain(NamedTuple):
@@ -27,13 +28,69 @@ class Drain(NamedTuple):
         return bool(self.failed_uids) and len(self.failed_uids) == len(self.uids)
 
 
-class Drains:
-    """kubectl retries every five seconds. Only the first retry after a change is played, as no other can succeed."""
+class DrainOptions(NamedTuple):
+    """The options of `DrainNodes`."""
 
-    def __init__(self, blocked: Iterable[Drain] = (), retries: Iterable[tuple[str, int]] = ()) -> None:
+    ignore_budgets: bool
+    grace_seconds: int
+    force: bool
+    delete_emptydir_data: bool
+
+
+class Turn(NamedTuple):
+    """A drain of several nodes is at `node`, and goes on with `rest` once the pods with these UIDs are gone."""
+
+    node: str
+    uids: tuple[str, ...]
+    rest: tuple[str, ...]
+    options: DrainOptions
+
+
+class Drains:
+    """kubectl retries every five seconds. Only the first retry after a change is played, as no other can succeed.
+
+    `ends` says when each of the `turns` that awaits no pod any more is over.
+    """
+
+    def __init__(
+        self,
+        blocked: Iterable[Drain] = (),
+        retries: Iterable[tuple[str, int]] = (),
+        turns: Iterable[Turn] = (),
+        ends: Iterable[tuple[str, int]] = (),
+    ) -> None:
         self.blocked = {drain.node: drain for drain in blocked}
         self.retries: DueQueue[str] = DueQueue()
         self.retries.load(retries)
+        self.turns = {turn.node: turn for turn in turns}
+        self.ends: DueQueue[str] = DueQueue()
+        self.ends.load(ends)
+
+    @property
+    def is_unfinished(self) -> bool:
+        return bool(self.blocked or self.turns)
+
+    def list_waiting(self) -> list[str]:
+        """Return the nodes whose turn has yet to come."""
+        return list(dict.fromkeys(name for turn in self.turns.values() for name in turn.rest))
+
+    def begin_turn(self, turn: Turn) -> None:
+        """Note a turn. If another drain is at the same node, its nodes follow too."""
+        if other := self.end_turn(turn.node):
+            turn = turn._replace(rest=tuple(dict.fromkeys((*turn.rest, *other.rest))))
+        if turn.rest:
+            self.turns[turn.node] = turn
+
+    def end_turn(self, node: str) -> Turn | None:
+        self.ends.remove(node)
+        return self.turns.pop(node, None)
+
+    def stop_awaiting(self, node: str, uids: Collection[str], now_us: int) -> None:
+        """Follow the end of these pods, or of the attempts to evict them."""
+        if turn := self.turns.get(node):
+            self.turns[node] = turn = turn._replace(uids=tuple(uid for uid in turn.uids if uid not in uids))
+            if not turn.uids:
+                self.ends.mark(node, min(now_us + POLL_US, LATEST_US))
 
     def add(self, drain: Drain) -> None:
         self.remove(drain.node)

@@ -1,4 +1,4 @@
-"""Plans what happens to each pod when its node is drained or deleted, before any pod is evicted.
+"""Decides which pods a drain evicts, whether their budgets allow that, and what becomes of each.
 
 Source: kubectl v0.34.1 pkg/drain/filters.go; kube-apiserver v1.34.1 registry/core/pod/storage/eviction.go.
 """
@@ -11,10 +11,9 @@ from typing import Literal
 
 from msgspec.structs import replace
 
-from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
-from scheduler.engine.objects.described import has_unknown_owner
+from scheduler.engine.objects.described import has_unknown_owner, is_unmanaged
 from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER, is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
@@ -24,11 +23,12 @@ from scheduler.engine.state.disruption import (
     write_status,
 )
 from scheduler.engine.state.garbage import has_deleted_controller
+from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.objects import has_active_controller, has_simulated_controller
+from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.stopping import describe_node_failure, never_stops
 
-Fate = Literal["replaced", "requeued", "lost", "stays", "blocked", "terminating"]
+Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
 BARE = "not managed by a controller, so it will not be recreated"
 DAEMON = "managed by a DaemonSet"
 STATIC = "a static pod, managed by the kubelet"
@@ -36,52 +36,32 @@ STATIC = "a static pod, managed by the kubelet"
 
 @dataclass(frozen=True, slots=True)
 class PodEviction:
-    """What happens to a pod when its node is drained or deleted. `why` is the reason shown to the user.
+    """What happens to a pod when its node is drained. `why` is the reason shown to the user.
 
     `fate` is "replaced" (its controller creates a new pod), "requeued" (its controller is not simulated, so the same
-    pod is recreated), "lost" (not recreated), "blocked" (a disruption budget forbids it), "stays" (a drain skips it)
-    or "terminating" (it is evicted, but its kubelet never confirms that it has stopped).
+    pod is recreated), "lost" (not recreated), "blocked" (a disruption budget forbids it) or "stays" (a drain skips it).
     """
 
     pod: Pod
     fate: Fate
     why: str = ""
 
-    @property
-    def loses_local_data(self) -> bool:
-        """Whether `kubectl drain` refuses the node because of this pod, unless given --delete-emptydir-data."""
-        return self.fate != "stays" and bool(list_empty_dirs(self.pod))
-
-    @property
-    def goes(self) -> bool:
-        return self.fate in ("replaced", "requeued", "lost")
-
 
 def list_empty_dirs(pod: Pod) -> list[str]:
     return [volume.name for volume in pod.spec.volumes or () if volume.empty_dir is not None]
 
 
-def plan_evictions(simulation: SimulationState, command: DrainNodes | DeleteNodes) -> list[PodEviction]:
-    """Return the immediate outcome for each pod on the drained or deleted nodes, ignoring later retries."""
-    if isinstance(command, DeleteNodes):
-        plans = [plan_node_deletion(simulation, name) for name in command.names]
-    else:
-        api, ignore = EvictionApi(simulation), command.ignore_budgets
-        plans = [plan_drain(simulation, name, ignore_budgets=ignore, api=api) for name in command.names]
-    return [
-        plan_removal(simulation, eviction.pod, command)
-        if eviction.goes and not is_node_bound(eviction.pod)
-        else eviction
-        for plan in plans
-        for eviction in plan
-    ]
+def is_skipped_by_drain(state: SimulationState, pod: Pod) -> bool:
+    """Return whether this is a static pod, or that of a DaemonSet of `apps/v1` which may exist."""
+    if not is_node_bound(pod):
+        return False
+    owner = controller_of(pod)
+    return is_static(pod) or not (owner is None or is_missing(state, *owner) or has_deleted_controller(state, pod))
 
 
-def plan_removal(simulation: SimulationState, pod: Pod, command: DrainNodes | DeleteNodes) -> PodEviction:
-    """Return the outcome for a pod that the command evicts."""
-    if isinstance(command, DrainNodes) and command.grace_seconds and never_stops(simulation, pod):
-        return PodEviction(pod, "terminating", f"its node is {describe_node_failure(simulation, pod)}")
-    return plan_replacement(simulation, pod, requeues=command.requeues)
+def needs_force(state: SimulationState, pod: Pod) -> bool:
+    """Return whether kubectl evicts the pod only with `--force`: it has no controller, or its DaemonSet is gone."""
+    return is_unmanaged(pod) or (is_daemon(pod) and bool(controller_of(pod)) and not is_skipped_by_drain(state, pod))
 
 
 def plan_drain(
@@ -95,33 +75,22 @@ def plan_drain(
     return [_plan_eviction(simulation, info.pod, api) for info in simulation.cluster.pods_on(node)]
 
 
-def plan_node_deletion(simulation: SimulationState, node: str) -> list[PodEviction]:
-    """Return the outcome for each pod on a deleted node. All pods are removed, regardless of disruption budgets."""
-    return [_plan_deletion(simulation, info.pod) for info in simulation.cluster.pods_on(node)]
-
-
 def _plan_eviction(simulation: SimulationState, pod: Pod, api: EvictionApi | None) -> PodEviction:
     if is_static(pod):
         return PodEviction(pod, "stays", STATIC)
-    if is_daemon(pod):
+    if is_skipped_by_drain(simulation, pod):
         return PodEviction(pod, "stays", DAEMON)
     if api is not None and (why := api.evict(pod)):
         return PodEviction(pod, "blocked", why)
     return plan_replacement(simulation, pod)
 
 
-def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
-    if is_node_bound(pod):
-        return PodEviction(pod, "lost", "runs only on this node")
-    return plan_replacement(simulation, pod)
-
-
-def plan_replacement(simulation: SimulationState, pod: Pod, *, requeues: bool = True) -> PodEviction:
+def plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
     if get_controller(pod) is None:
         return PodEviction(pod, "lost", "its owner is unknown" if has_unknown_owner(pod) else BARE)
     if has_deleted_controller(simulation, pod):
         return PodEviction(pod, "lost", "its owner was deleted")
-    is_left = not requeues or LEFT_TO_CONTROLLER in pod.annotations
+    is_left = LEFT_TO_CONTROLLER in pod.annotations
     is_replaced = has_active_controller(simulation, pod) or (is_left and has_simulated_controller(simulation, pod))
     return PodEviction(pod, "replaced" if is_replaced else "requeued")
 

@@ -4,15 +4,15 @@ Source: v1.34.1 pkg/controller/garbagecollector. The workload's reconcile stands
 """
 
 from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.commands import DeleteObject
 from scheduler.engine.objects import KubernetesObject, ObjectKey, kind_of
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
+from scheduler.engine.state.finalizers import is_held
 from scheduler.engine.state.garbage import list_dependents
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import collect_gracefully, delete, delete_gracefully
+from scheduler.engine.state.termination import collect_gracefully, delete_gracefully
 
 FOREGROUND_FINALIZER = "foregroundDeletion"
 _WAITING_KINDS = (*MANAGED, "CronJob")
@@ -29,16 +29,17 @@ def can_delete_in_foreground(state: SimulationState, key: ObjectKey) -> bool:
 
 
 def awaits_dependents(owner: KubernetesObject | None) -> bool:
-    """Return whether Podium is deleting this workload. One that was imported Terminating stays as it is."""
-    return owner is not None and bool(owner.metadata.deletion_timestamp) and DELETION_CAUSE in owner.annotations
+    """Return whether Podium is deleting this workload in the foreground. One imported as Terminating stays."""
+    return owner is not None and is_held(owner) and FOREGROUND_FINALIZER in _list_finalizers(owner)
 
 
-def delete_object(state: SimulationState, command: DeleteObject) -> None:
-    key = command.kind, command.namespace, command.name
-    if command.is_foreground and state.settings.controllers and key[0] in _WAITING_KINDS and _list_blockers(state, key):
-        _begin_deletion(state, key, command.cause, command.by)
-    else:
-        delete(state, command)
+def _list_finalizers(owner: KubernetesObject) -> list[str]:
+    return read_field(owner.metadata.finalizers, list[str], [])
+
+
+def waits_in_foreground(state: SimulationState, key: ObjectKey) -> bool:
+    """Return whether a deletion in the foreground has dependents to wait for."""
+    return state.settings.controllers and key[0] in _WAITING_KINDS and bool(_list_blockers(state, key))
 
 
 def continue_deletion(state: SimulationState, key: ObjectKey) -> None:
@@ -49,24 +50,27 @@ def continue_deletion(state: SimulationState, key: ObjectKey) -> None:
             continue
         has_one_owner = len(dependent.metadata.owner_references or ()) == 1
         if blocker[0] != "Pod" and has_one_owner and _list_blockers(state, blocker):
-            _begin_deletion(state, blocker, "owner deleted", f"{key[0]}/{key[2]}")
+            begin_deletion(state, blocker, "owner deleted", f"{key[0]}/{key[2]}")
         else:
             collect_gracefully(state, blocker, key)
     workload = state.cluster.get(*key)
     if workload is None or _list_blockers(state, key):
         return
     delete_gracefully(state, key, workload.annotations[DELETION_CAUSE], workload.annotations.get(DELETED_BY, ""))
+    if remaining := state.cluster.get(*key):
+        others = [name for name in _list_finalizers(remaining) if name != FOREGROUND_FINALIZER]
+        patch(state, key[0], remaining, {"metadata": {"finalizers": others}})
     for reference in workload.metadata.owner_references or ():
         owner = kind_of(reference.api_version, reference.kind), key[1], reference.name
         if owner[0] == "CronJob" and awaits_dependents(state.cluster.get(*owner)):  # it has no reconcile
             continue_deletion(state, owner)
 
 
-def _begin_deletion(state: SimulationState, key: ObjectKey, cause: str, by: str) -> None:
+def begin_deletion(state: SimulationState, key: ObjectKey, cause: str, by: str) -> None:
     workload = state.cluster.get(*key)
     assert workload is not None
     if not awaits_dependents(workload):
-        finalizers = dict.fromkeys([*read_field(workload.metadata.finalizers, list[str], []), FOREGROUND_FINALIZER])
+        finalizers = dict.fromkeys([*_list_finalizers(workload), FOREGROUND_FINALIZER])
         metadata = {"deletionTimestamp": to_rfc3339(state.now_us), "finalizers": list(finalizers)}
         annotations = {DELETION_CAUSE: cause, DELETED_BY: by}
         status = read_field(getattr(workload, "status", None), dict, {})

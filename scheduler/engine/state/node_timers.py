@@ -6,17 +6,17 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
-from scheduler.engine.state.drains import Drain, Drains
+from scheduler.engine.state.drains import Drain, Drains, Turn
 from scheduler.engine.state.work import DueQueue
 
 
 class _NodeTimer(NamedTuple):
-    """What happens at `due_us`: a pod stops, a toleration ends, unready nodes are checked, a binding is seen, or
-    drains are retried.
+    """What happens at `due_us`: a pod stops, a toleration ends, unready nodes are checked, a binding is seen,
+    drains are retried, or one turns to its next node.
     """
 
     due_us: int
-    action: Literal["stop", "evict", "check", "confirm", "drain"]
+    action: Literal["stop", "evict", "check", "confirm", "drain", "turn"]
     pod: str = ""
 
 
@@ -29,6 +29,8 @@ class NodeTimersData(msgspec.Struct, array_like=True, frozen=True):
     drains: tuple[Drain, ...] = ()
     drain_retries: tuple[tuple[str, int], ...] = ()
     down_seqs: tuple[tuple[str, int], ...] = ()
+    drain_turns: tuple[Turn, ...] = ()
+    turn_ends: tuple[tuple[str, int], ...] = ()
 
 
 class NodeTimers:
@@ -50,7 +52,7 @@ class NodeTimers:
         self.evictions.load(data.evictions)
         self.repeating = set(data.repeating)
         self.check_us = data.check_us
-        self.drains = Drains(data.drains, data.drain_retries)
+        self.drains = Drains(data.drains, data.drain_retries, data.drain_turns, data.turn_ends)
         self.down_seqs = dict(data.down_seqs)
 
     def dump(self) -> NodeTimersData:
@@ -64,6 +66,8 @@ class NodeTimers:
             tuple(self.drains.blocked.values()),
             tuple(self.drains.retries.dump()),
             tuple(self.down_seqs.items()),
+            tuple(self.drains.turns.values()),
+            tuple(self.drains.ends.dump()),
         )
 
     def find_next(self) -> _NodeTimer | None:
@@ -78,11 +82,13 @@ class NodeTimers:
             timers.append(_NodeTimer(due_us, "confirm", self.bindings.first(due_us) or ""))
         if self.drains.blocked and (due_us := self.drains.retries.next_us()) is not None:
             timers.append(_NodeTimer(due_us, "drain"))
+        if self.drains.turns and (due_us := self.drains.ends.next_us()) is not None:
+            timers.append(_NodeTimer(due_us, "turn"))
         return min(timers) if timers else None
 
     def next_us(self) -> int | None:
         first_us = self.check_us
-        for timers in (self.stops, self.evictions, self.bindings, self.drains.retries):
+        for timers in (self.stops, self.evictions, self.bindings, self.drains.retries, self.drains.ends):
             due_us = timers.next_us()
             if due_us is not None and (first_us is None or due_us < first_us):
                 first_us = due_us
@@ -91,6 +97,8 @@ class NodeTimers:
     def is_awaited(self, patience_us: int) -> bool:
         """Return whether a run should go on for these timers. Evictions count if they are due by `patience_us`."""
         if self.check_us is not None or len(self.bindings) or not self.repeating.issuperset(self.stops):
+            return True
+        if len(self.drains.ends):
             return True
         single = (key for key in self.evictions if key not in self.repeating)
         return any((self.evictions.get_due_us(key) or 0) <= patience_us for key in single)

@@ -4,8 +4,8 @@ Source: v1.34.1 pkg/controller/{garbagecollector,namespace,volume/pvcprotection,
 """
 
 from collections.abc import Callable
+from typing import cast
 
-from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cluster import resource_claims
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import (
@@ -25,6 +25,7 @@ from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.state.attachments import ClaimUsers
 from scheduler.engine.state.claim_retention import STATEFUL_KINDS, sync_claim_owners
 from scheduler.engine.state.definitions import is_in_group, list_defined_objects
+from scheduler.engine.state.finalizers import is_held, list_foreign_finalizers, mark_held
 from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner, resolves_to_owner
 from scheduler.engine.state.objects import discard, patch, replace_owners
 from scheduler.engine.state.state import SimulationState
@@ -52,28 +53,47 @@ def remove(
     *,
     hold: Hold | None = None,
     has_stopped: bool = False,
+    is_immediate: bool = False,
+    reclaims: bool = True,
 ) -> None:
     """Delete an object with its dependents, or a namespace with its contents, and requeue pods that may benefit.
 
-    Raises Refused if the object does not exist or is a protected namespace.
+    Unless it `is_immediate`, an object that something holds only becomes Terminating. With `reclaims`, a claim's volume
+    follows its policy. Raises Refused if the object does not exist or is a protected namespace.
     """
     key = build_key(kind, namespace, name)
     check_deletable(key)
     old = state.cluster.get(*key)
     if old is None:
         raise Refused(f"{kind} {namespace + '/' if namespace else ''}{name} does not exist.")
-    if hold and not has_stopped and isinstance(old, Pod) and hold(old, cause, by):
+    if hold and not (has_stopped or is_immediate) and isinstance(old, Pod) and hold(old, cause, by):
         return
-    if hold and kind == _CLAIM and by == BY_USER and _is_in_use(state, old):
-        _hold_claim(state, kind, old, cause, by)
-        return
-    garbage = _remove_one(state, key, old, cause, by, has_stopped)
+    if not is_immediate and _is_protected(state, key, old):
+        mark_held(state, kind, old, cause, by)
+        garbage = []
+    else:
+        garbage = _remove_one(state, key, old, cause, by, has_stopped, reclaims=reclaims)
     if kind == "Namespace":
         for member in list_namespace_contents(state, name):
             if state.cluster.get(*member) is not None:  # it may have been deleted with its owner
                 remove(state, *member, cause=_NAMESPACE_DELETED, by=f"Namespace/{name}", hold=hold)
     if garbage:
         collect_garbage(state, garbage, hold)
+
+
+def _is_protected(state: SimulationState, key: ObjectKey, found: KubernetesObject) -> bool:
+    """Return whether a finalizer keeps a deleted object, even one that Kubernetes adds and the manifest lacks."""
+    if found.metadata.finalizers and list_foreign_finalizers(found):
+        return True
+    if key[0] == "Namespace":
+        return any(any(state.list_namespace(kind, key[2])) for kind in _list_namespaced_kinds(state))
+    if isinstance(found, PersistentVolume):
+        return _is_bound(state, found)
+    return _is_in_use(state, found)
+
+
+def _list_namespaced_kinds(state: SimulationState) -> list[str]:
+    return [kind for kind in state.cluster.objects if kind not in CLUSTER_SCOPED]
 
 
 def check_deletable(key: ObjectKey) -> None:
@@ -85,10 +105,9 @@ def check_deletable(key: ObjectKey) -> None:
 
 def list_namespace_contents(state: SimulationState, namespace: str) -> list[ObjectKey]:
     """Return the keys of a namespace's objects, with pods last so that their controllers are deleted first."""
-    kinds = (kind for kind in state.cluster.objects if kind not in CLUSTER_SCOPED)
     inside = (
         get_key(kind, member)
-        for kind in kinds
+        for kind in _list_namespaced_kinds(state)
         for member in state.cluster.objects[kind].values()
         if namespace_of(member) == namespace
     )
@@ -96,7 +115,14 @@ def list_namespace_contents(state: SimulationState, namespace: str) -> list[Obje
 
 
 def _remove_one(
-    state: SimulationState, key: ObjectKey, old: KubernetesObject, cause: str, by: str, has_stopped: bool = False
+    state: SimulationState,
+    key: ObjectKey,
+    old: KubernetesObject,
+    cause: str,
+    by: str,
+    has_stopped: bool = False,
+    *,
+    reclaims: bool = True,
 ) -> list[_Garbage]:
     """Delete one object, and return what that leaves to collect now."""
     if key[0] in STATEFUL_KINDS and isinstance(old, Workload):  # its controller may not have had a turn
@@ -107,10 +133,12 @@ def _remove_one(
     garbage = [(dependent, key) for dependent in list_dependents(state, key, old)] if state.settings.controllers else []
     if isinstance(old, Pod) and (old.spec.volumes or old.spec.resource_claims):
         garbage += _list_held_claims(state, old)
-    elif isinstance(old, PersistentVolumeClaim) and (cause in (_OWNER_DELETED, _NAMESPACE_DELETED) or by == BY_USER):
+    elif isinstance(old, PersistentVolumeClaim) and reclaims:
         _reclaim_volume(state, old)
     elif key[0] == DEFINITION:
         garbage += [(member, key) for member in list_defined_objects(state, old)]
+    if key[1] and (home := state.cluster.get("Namespace", "", key[1])) and home.metadata.deletion_timestamp:
+        garbage += [(("Namespace", "", key[1]), key)] if is_held(home) else []
     return garbage
 
 
@@ -127,18 +155,17 @@ def _collect(
     state: SimulationState, key: ObjectKey, dependent: KubernetesObject, owner: ObjectKey, hold: Hold | None
 ) -> list[_Garbage]:
     cause, by = _OWNER_DELETED, f"{owner[0]}/{owner[2]}"
-    if is_held_claim(dependent):
+    if is_held(dependent) and (key[0] == "Namespace" or is_held_claim(dependent)):
         cause, by = dependent.annotations[DELETION_CAUSE], dependent.annotations.get(DELETED_BY, by)
     elif _outlives_owner(state, dependent, owner):
         replace_owners(state, key[0], dependent, [owner])
         return []
     if dependent.metadata.finalizers and "orphan" in read_field(dependent.metadata.finalizers, list[str], []):
         orphan_dependents(state, key)
-    if isinstance(dependent, Pod):
-        if hold and hold(dependent, _OWNER_DELETED, by):
-            return []
-    elif _is_in_use(state, dependent):
-        _hold_claim(state, key[0], dependent, cause, by)
+    if hold and isinstance(dependent, Pod) and hold(dependent, _OWNER_DELETED, by):
+        return []
+    if _is_protected(state, key, dependent):
+        mark_held(state, key[0], dependent, cause, by)
         return []
     return _remove_one(state, key, dependent, cause, by)
 
@@ -167,7 +194,7 @@ def orphan_dependents(state: SimulationState, key: ObjectKey) -> None:
 def is_held_claim(claim: KubernetesObject) -> bool:
     """Return whether this is a deleted claim that stays Terminating only for as long as a pod uses it."""
     is_claim = isinstance(claim, PersistentVolumeClaim | ResourceClaim)
-    return is_claim and bool(claim.metadata.deletion_timestamp) and DELETION_CAUSE in claim.annotations
+    return is_claim and is_held(claim)
 
 
 def _is_in_use(state: SimulationState, claim: KubernetesObject) -> bool:
@@ -180,19 +207,16 @@ def _is_in_use(state: SimulationState, claim: KubernetesObject) -> bool:
     return any(pod.node_name for pod in users.iterate_claim_users(namespace_of(claim), claim.name))
 
 
-def _hold_claim(state: SimulationState, kind: str, claim: KubernetesObject, cause: str, by: str) -> None:
-    if not is_held_claim(claim):
-        annotations = {DELETION_CAUSE: cause, DELETED_BY: by}
-        metadata = {"deletionTimestamp": to_rfc3339(state.now_us), "annotations": annotations}
-        patch(state, kind, claim, {"metadata": metadata})
+def _is_bound(state: SimulationState, volume: PersistentVolume) -> bool:
+    reference = volume.spec.claim_ref
+    claim = reference and state.cluster.get(_CLAIM, reference.namespace or "default", reference.name or "")
+    is_named = isinstance(claim, PersistentVolumeClaim) and claim.spec.volume_name == volume.name
+    return is_named and is_reserved(volume, cast(PersistentVolumeClaim, claim))
 
 
 def delete_claim_with_pod(state: SimulationState, claim: KubernetesObject, pod: ObjectKey) -> None:
     """Delete the claim of a deleted pod. It stays Terminating while a pod on a node uses it."""
-    if _is_in_use(state, claim):
-        _hold_claim(state, _CLAIM, claim, _OWNER_DELETED, f"Pod/{pod[2]}")
-    else:
-        remove(state, *get_key(_CLAIM, claim), _OWNER_DELETED, f"Pod/{pod[2]}")
+    remove(state, *get_key(_CLAIM, claim), _OWNER_DELETED, f"Pod/{pod[2]}")
 
 
 def _list_held_claims(state: SimulationState, pod: Pod) -> list[_Garbage]:
@@ -231,7 +255,7 @@ def _reclaim_volume(state: SimulationState, claim: PersistentVolumeClaim) -> Non
 def apply_reclaim_policy(state: SimulationState, volume: PersistentVolume, claim_name: str, claim_uid: str) -> None:
     """Delete a volume whose claim is gone, or leave it Released or Failed with `claim_uid` in its `claimRef`."""
     error = find_reclaim_error(volume)
-    if volume.spec.persistent_volume_reclaim_policy == "Delete" and not error:
+    if is_held(volume) or (volume.spec.persistent_volume_reclaim_policy == "Delete" and not error):
         remove(state, *get_key(_VOLUME, volume), _OWNER_DELETED, f"{_CLAIM}/{claim_name}")
     else:
         status = {"phase": "Failed", "message": error} if error else {"phase": "Released"}

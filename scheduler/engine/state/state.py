@@ -83,7 +83,8 @@ class SimulationState(ABC):
         self.removable_pods: Container[str] = ()
         self.is_masked = False  # whether placeholders stand for the sensitive values
         self.is_shared = False  # whether every reader will see the events that it makes now
-        self.stops_at_once = False  # only in dry runs, whose events may be stored and must not change the settings
+        self.ignores_deadlines = False  # only in dry runs
+        self.order_evictions: Callable[[int, list[Pod]], list[Pod]] | None = None  # a what-if's seed varies that
         self._load_manifest: ManifestLoader | None = None
         self.settings = Settings()
         self.queue = SchedulingQueue(self.settings, Backoff())
@@ -106,7 +107,7 @@ class SimulationState(ABC):
 
     @property
     def has_grace_periods(self) -> bool:
-        return bool(self.settings.grace_periods) and not self.stops_at_once
+        return bool(self.settings.grace_periods)
 
     @property
     def pods(self) -> Mapping[str, Pod]:

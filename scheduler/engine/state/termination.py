@@ -3,11 +3,13 @@
 Source: v1.34.1 pkg/registry/core/pod/strategy.go, CheckGracefulDelete; pkg/controller/podgc.
 """
 
+from collections.abc import Iterable
 from typing import Any
 
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, SECOND_US, format_second, parse_time, to_rfc3339
-from scheduler.engine.commands import AT_ONCE_IF_READY, OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
+from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject
+from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, kind_of, merge_patch
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of
@@ -17,6 +19,7 @@ from scheduler.engine.objects.pods import (
     COPIED,
     DELETED_BY,
     DELETION_CAUSE,
+    LEFT_TO_CONTROLLER,
     PodCondition,
     build_condition_patch,
     is_active,
@@ -26,8 +29,8 @@ from scheduler.engine.objects.pods import (
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.evictions import plan_replacement
+from scheduler.engine.state.finalizers import has_stopped
 from scheduler.engine.state.job_failures import count_job_failure
-from scheduler.engine.state.listing import NEEDED_KINDS, is_missing, record_deletion
 from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
@@ -40,21 +43,16 @@ from scheduler.engine.state.stopping import (
     is_cut_off,
     is_deletion_overdue,
     is_orphaned,
-    needs_forced_deletion,
 )
 
 _CASCADES = ("owner deleted", "namespace deleted")
 _DISRUPTIONS = {"preempted": "PreemptionByScheduler", "evicted": "EvictionByEvictionAPI"}
 
 
-def delete(state: SimulationState, command: DeleteObject) -> None:
-    key = command.kind, command.namespace, command.name
-    if command.is_requeued:
-        remove(state, *key, command.cause, command.by)
-    else:
-        delete_gracefully(state, key, command.cause, command.by, command.grace_seconds)
-    if command.kind in NEEDED_KINDS and not command.cause and not is_missing(state, *key):
-        record_deletion(state, key)
+def check_grace_seconds(seconds: int) -> None:
+    """Raise Invalid unless this is a grace period that a request may have."""
+    if seconds < OWN_GRACE_PERIOD:
+        raise Invalid("must be a number of seconds, or -1 for each pod's own", "grace_seconds")
 
 
 def delete_gracefully(
@@ -64,19 +62,21 @@ def delete_gracefully(
     by: str = "",
     seconds: int = OWN_GRACE_PERIOD,
     reason: str = "",
+    *,
+    is_immediate: bool = False,
 ) -> None:
     """Delete an object as `remove` does, but leave the running pods Terminating for `seconds`.
 
     `reason` is that of their DisruptionTarget condition, if it does not follow from `cause`. Raises Refused.
     """
     takes_time = _takes_time(state, seconds)
-    hold = _build_hold(state, seconds, reason) if takes_time or key[0] != "PersistentVolumeClaim" else None
     target = state.cluster.get(*key)
-    remove(state, *key, cause, by, hold=hold)
-    if not isinstance(target, Pod):
+    remove(state, *key, cause, by, hold=_build_hold(state, seconds, reason), is_immediate=is_immediate)
+    if not isinstance(target, Pod) or has_stopped(target):
         return
     if is_active(target) or is_stopping(target):
-        count_job_failure(state, target, cause, by, begins=is_active(target), ends=target.key not in state.pods)
+        ends = (remaining := state.pod(target.key)) is None or has_stopped(remaining)
+        count_job_failure(state, target, cause, by, begins=is_active(target), ends=ends)
     remaining = state.pod(target.key)
     if is_active(target) and (takes_time or remaining):
         sync_simulated_budgets(state, key[1])
@@ -151,7 +151,7 @@ def track_stop(state: SimulationState, pod: Pod) -> None:
     """Set or clear the timer at which the pod stops. This runs while events are applied, and emits none."""
     timers = state.node_timers
     timers.stops.remove(pod.key)
-    if not is_stopping(pod):
+    if not is_stopping(pod) or has_stopped(pod):
         return
     if is_orphaned(state, pod):  # no kubelet is left to confirm the stop
         timers.stops.mark(pod.key, timers.evictions.get_due_us(pod.key) or 0)
@@ -170,19 +170,15 @@ def has_cut_off_pod(state: SimulationState, owner: ObjectKey) -> bool:
     return any(pod.is_terminating and is_cut_off(state, pod) for pod in pods)
 
 
-def stop_pods(state: SimulationState, command: StopPods) -> None:
-    while (key := state.node_timers.stops.first(LATEST_US)) is not None:
-        remove_stopped_pod(state, state.pods[key])
-
-
 def remove_stopped_pod(state: SimulationState, pod: Pod) -> None:
     """Remove a Terminating pod. If it was displaced and its controller is not simulated, create it again."""
     cause, by = pod.annotations.get(DELETION_CAUSE, ""), pod.annotations.get(DELETED_BY, "")
     is_replaced = f"{namespace_of(pod)}/{_name_replacement(pod)}" in state.pods
     copy = None if is_replaced else _copy_for_requeue(state, pod, cause)
     remove(state, *get_key("Pod", pod), cause, by, hold=_build_hold(state, OWN_GRACE_PERIOD), has_stopped=True)
-    count_job_failure(state, pod, cause, by, begins=False, ends=True)
-    if copy is not None:
+    if not has_stopped(pod):
+        count_job_failure(state, pod, cause, by, begins=False, ends=True)
+    if copy is not None and pod.key not in state.pods:
         recreate_pod(state, pod, copy)
 
 
@@ -240,6 +236,13 @@ def preempt_pod(state: SimulationState, pod: Pod, preemptor: str) -> None:
         recreate_pod(state, pod, copy)
 
 
+def leave_to_controllers(state: SimulationState, pods: Iterable[Pod]) -> None:
+    """Note on the pods whose controllers have yet to start that those replace them, so that they get no copy."""
+    for pod in () if state.settings.controllers else pods:
+        if LEFT_TO_CONTROLLER not in pod.annotations and objects.has_simulated_controller(state, pod):
+            objects.patch(state, "Pod", pod, {"metadata": {"annotations": {LEFT_TO_CONTROLLER: "true"}}})
+
+
 def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: str = "") -> None:
     """Evict the pods from their nodes. Those whose controller is not simulated come back once they are gone."""
     copies = [(pod, _copy_for_requeue(state, pod)) for pod in pods if not pod.is_terminating]
@@ -249,7 +252,7 @@ def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: st
             continue
         if not is_stopping(pod):
             delete_gracefully(state, get_key("Pod", pod), "evicted", pod.node_name, seconds, reason)
-        elif not seconds or (seconds == AT_ONCE_IF_READY and not needs_forced_deletion(state, pod)):
+        elif not seconds:
             remove_stopped_pod(state, pod)
     ownerless = {key for key, owner in owners.items() if owner and state.cluster.get(*owner) is None}
     for pod, copy in copies:

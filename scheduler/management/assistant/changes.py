@@ -10,7 +10,7 @@ from pydantic import BaseModel, ConfigDict, Field
 from scheduler.analysis.caveats import format_title
 from scheduler.analysis.stepping import examine_snapshot
 from scheduler.diagnosis.unsimulated import find_unsimulated
-from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteNodes, DrainNodes
+from scheduler.engine.commands import DrainNodes
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
@@ -81,19 +81,15 @@ class _Copy:
             if step.action == "drain":
                 self._drain_node(key[2])
             elif action.takes == "name":
-                play_step = prepare_step(state, ScenarioStep(state.now_us, action.stored_name, *key))
-                if step.action == "delete" and key[0] == "Node":  # an edit is judged by the pods that go with it
-                    self.events += state.handle(DeleteNodes((key[2],)))
-                else:
-                    play_step()
-                    self.events += state.take_emitted()
+                prepare_step(state, ScenarioStep(state.now_us, action.stored_name, *key))()
+                self.events += state.take_emitted()
             else:
                 self._write_object(key, step)
             changed = state.changes.manifests.keys() | state.changes.patches.keys()
             self._written |= {other: state.get_manifest(other) for other in changed if state.cluster.get(*other)}
 
     def _drain_node(self, name: str) -> None:
-        events = self._state.handle(DrainNodes((name,), grace_seconds=OWN_GRACE_PERIOD, requeues=False))
+        events = self._state.handle(DrainNodes((name,), force=True, delete_emptydir_data=True))
         self.events += events
         self.drains += events
         self.drained.append(name)

@@ -19,7 +19,6 @@ class Assumed(StrEnum):
     SETTLED = "settled"
     NO_SCENARIO = "no-scenario"
     STAND_INS = "stand-ins"
-    PODS_STOP_AT_ONCE = "pods-stop-at-once"
     PODS_KEEP_RUNNING = "pods-keep-running"
     AUTOSCALERS_RUN = "autoscalers-run"
     NO_AUTOSCALER = "no-autoscaler"
@@ -32,19 +31,19 @@ class Assumed(StrEnum):
     CONTROLLERS_RUN = "controllers-run"
 
 
-_EITHER_WAY = {
+_EITHER_WAY: dict[str, str] = {
     Assumed.EARLIER_STATE: "the cluster is as it was when the question was asked",
     Assumed.SETTLED: "the waiting pods are scheduled before the change",
     Assumed.NO_SCENARIO: "the cluster's scenario and unfinished drains are not played",
     Assumed.STAND_INS: "a controller that is not simulated replaces its pods",
 }
-_HOPEFUL = {
-    Assumed.PODS_STOP_AT_ONCE: "deleted pods stop at once",
+_HOPEFUL: dict[str, str] = {
+    "pods-stop-at-once": "deleted pods stop at once",  # only in the edits of earlier releases
     Assumed.AUTOSCALERS_RUN: "the autoscalers are on",
     Assumed.DAEMONS_FIRST: "DaemonSet pods get their room on a new node first",
     Assumed.WITHIN_BUDGET: "a workload may stay degraded within its disruption budget",
 }
-_CAUTIOUS = {
+_CAUTIOUS: dict[str, str] = {
     Assumed.PODS_KEEP_RUNNING: "no pod finishes",
     Assumed.NO_AUTOSCALER: "no autoscaler adds a node",
     Assumed.KUBECTL_REFUSES: "kubectl refuses a node that has an unmanaged pod or local data",
@@ -52,7 +51,7 @@ _CAUTIOUS = {
     Assumed.WORST_TIES: "ties fall the worst way that it tried",
     Assumed.ALL_PENDING: "the pods that are Pending anyway must get a node too",
 }
-_REORDERING = {
+_REORDERING: dict[str, str] = {
     Assumed.CONTROLLERS_RUN: "the controllers already run, which queues new pods in another order",
 }
 _DECISIVE = {Assumed.WITHIN_BUDGET, Assumed.KUBECTL_REFUSES, Assumed.HOOK_STOPS, Assumed.ALL_PENDING}
@@ -71,7 +70,7 @@ class Purpose(msgspec.Struct, frozen=True, omit_defaults=True):
     title: str = ""
     targets: tuple[Target, ...] = ()
     verdict: str = ""  # of the what-if that was tried
-    assumptions: tuple[Assumed, ...] = ()  # those of it that applied
+    assumptions: tuple[str, ...] = ()  # the `Assumed` of it that applied
     fixed: ObjectKey | None = None  # the workload that a fix was found for
     harmed: tuple[ObjectKey, ...] | None = None  # the workloads and bare pods that the what-if left short
     nodes_added: int | None = None  # by its autoscalers

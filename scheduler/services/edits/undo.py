@@ -186,7 +186,7 @@ def _find_cycle_start(rows: list[Event], place: int) -> Event:
 def _starts_action(row: Event, earlier: Event | None, before: list[Event]) -> bool:
     if _is_side_effect(row):
         return False
-    if row.kind in BEGINNINGS or row.kind in ("ScenarioStepPlayed", "NodesChecked", "DrainRetried"):
+    if row.kind in BEGINNINGS or row.kind in ("ScenarioStepPlayed", "NodesChecked", "DrainRetried", "DrainContinued"):
         return True
     if row.kind == "EventRecorded":
         return bool(row.payload["reason"] == TAINT_EVICTION)
@@ -324,6 +324,7 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
         "EventRecorded": f"the eviction of Pod {name}" if row.payload.get("reason") == TAINT_EVICTION else "",
         "NodesChecked": "the check of unready nodes",
         "DrainRetried": f"the retry of the drain of {row.payload.get('node')}",
+        "DrainContinued": f"the drain of {row.payload.get('node') or row.payload.get('finished')}",
         "ClockAdvanced": "the clock advance",
     }
     moved = BY_TIMER | BY_HAND

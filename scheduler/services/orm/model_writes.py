@@ -85,11 +85,11 @@ def update_rows(rows: models.QuerySet[Any], values: _Values) -> int:
 
 
 def delete_rows(rows: models.QuerySet[Any]) -> int:
-    """Delete the rows' objects as the admin does, and return the number of rows."""
+    """Delete the rows' objects at once, and return their number. What depends on them follows Kubernetes."""
     number = 0
     with lock_rows(rows) as cluster_ids:
         for cluster_id, members in _load_by_cluster(rows, cluster_ids).items():
-            objects_delete(cluster_id, [row.object_key for row in members], _ACTOR)
+            objects_delete(cluster_id, [row.object_key for row in members], _ACTOR, is_immediate=True)
             number += len(members)
     return number
 

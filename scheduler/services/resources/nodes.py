@@ -1,14 +1,11 @@
-"""Cordons, uncordons, drains and deletes nodes, as kubectl and the Kubernetes controllers would."""
+"""Cordons, uncordons and drains nodes, as kubectl would."""
 
 from collections.abc import Iterable
 
-from scheduler.engine.commands import AT_ONCE_IF_READY, OWN_GRACE_PERIOD, DeleteNodes, DrainNodes
-from scheduler.engine.events import Event as Happened
-from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.commands import OWN_GRACE_PERIOD, DrainNodes
 from scheduler.engine.state.nodes import with_cordon
-from scheduler.engine.state.policies import check_deletion
 from scheduler.services.resources.objects import objects_change
-from scheduler.services.writing.commit import Committed, write
+from scheduler.services.writing.commit import Committed, execute
 
 
 def nodes_cordon(cluster_id: int, names: Iterable[str], actor: str = "", *, cordoned: bool = True) -> Committed:
@@ -22,27 +19,11 @@ def nodes_drain(
     names: Iterable[str],
     actor: str = "",
     *,
-    ignore_budgets: bool = True,
-    graceful: bool = False,
-    requeues: bool = True,
-    forces: bool = True,
+    ignore_budgets: bool = False,
+    grace_seconds: int = OWN_GRACE_PERIOD,
+    force: bool = False,
+    delete_emptydir_data: bool = False,
 ) -> Committed:
-    """Cordon nodes and evict their pods in one commit. `plan_drain` decides which pods stay or are recreated.
-
-    With `graceful`, they take their grace periods, if the cluster uses those. Otherwise they go at once, but
-    from a node that is not ready only with `forces`. See `DrainNodes` for `requeues`.
-    Raises `Refused`.
-    """
-    at_once = 0 if forces else AT_ONCE_IF_READY
-    drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else at_once, requeues=requeues)
-    return write(cluster_id, lambda simulation: simulation.handle(drain), actor=actor, is_drain=True)
-
-
-def node_delete(cluster_id: int, name: str, actor: str = "", *, requeues: bool = True) -> Committed:
-    """Delete a node and its pods, as the pod garbage collector would. Raises `Refused`."""
-
-    def decide(simulation: Simulation) -> list[Happened]:
-        check_deletion(simulation, ("Node", "", name))
-        return simulation.handle(DeleteNodes((name,), requeues))
-
-    return write(cluster_id, decide, actor=actor)
+    """Cordon nodes and begin to drain them in turn. The options are those of `DrainNodes`. Raises `Refused`."""
+    drain = DrainNodes(tuple(names), ignore_budgets, grace_seconds, force, delete_emptydir_data)
+    return execute(cluster_id, drain, actor=actor)

@@ -6,13 +6,10 @@ from functools import partial
 from typing import Any
 
 from scheduler.engine.commands import (
-    AT_ONCE_IF_READY,
     OWN_GRACE_PERIOD,
-    DeleteNodes,
     DeleteObject,
 )
-from scheduler.engine.controllers.deletions import name_deleter
-from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
@@ -98,30 +95,24 @@ def objects_delete(
     keys: Iterable[ObjectKey],
     actor: str = "",
     *,
-    grace_period_seconds: int = 0,
-    requeues: bool = True,
-    forces: bool = True,
+    grace_period_seconds: int = OWN_GRACE_PERIOD,
+    is_immediate: bool = False,
 ) -> Committed:
     """Delete several objects atomically. An object that this call already deleted along with its owner is skipped.
 
-    Running pods are Terminating for `grace_period_seconds`, except on a deleted node. With -1, each has its own grace
-    period, if the cluster uses those. Without `forces`, 0 means -1 on a node that is not ready.
-    `requeues` is that of `DeleteNodes`.
+    The options are those of `DeleteObject`. Raises `Invalid` and `Refused`.
     """
-    if grace_period_seconds < OWN_GRACE_PERIOD:
-        raise Invalid("must be a number of seconds, or -1 for each pod's own", "grace_period_seconds")
-    seconds = grace_period_seconds or (0 if forces else AT_ONCE_IF_READY)
-    decide = partial(delete_objects, keys=list(keys), grace_seconds=seconds, requeues=requeues)
+    decide = partial(delete_objects, keys=list(keys), grace_seconds=grace_period_seconds, is_immediate=is_immediate)
     return write(cluster_id, decide, actor=actor)
 
 
 def delete_objects(
     simulation: Simulation,
     keys: list[ObjectKey],
-    grace_seconds: int,
-    requeues: bool = True,
+    grace_seconds: int = OWN_GRACE_PERIOD,
     *,
     is_foreground: bool = False,
+    is_immediate: bool = False,
 ) -> list[Happened]:
     """Do `objects_delete` to a simulation, and return the events without storing them."""
     events: list[Happened] = []
@@ -130,7 +121,7 @@ def delete_objects(
         check_deletion(simulation, key)
     for key in keys:
         if key in missing or simulation.cluster.get(*key) is not None:
-            deleter = name_deleter(simulation, key)
-            deletion = DeleteObject(*key, by=deleter, grace_seconds=grace_seconds, is_foreground=is_foreground)
-            events += simulation.handle(DeleteNodes((key[2],), requeues) if key[0] == "Node" else deletion)
+            events += simulation.handle(
+                DeleteObject(*key, grace_seconds=grace_seconds, is_foreground=is_foreground, is_immediate=is_immediate)
+            )
     return events

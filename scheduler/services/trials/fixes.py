@@ -151,8 +151,6 @@ def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None) -> None:
     is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)
     for command in enable_autoscalers(state) if is_scaled else enable_controllers(state):
         state.handle(command)
-    if state.has_grace_periods:
-        state.change_settings(state.settings.drop_grace_periods())
     if plan:
         apply_plan(state, remedy.pod, plan, state.handle)
     else:

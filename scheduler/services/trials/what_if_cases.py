@@ -170,9 +170,6 @@ def _list_assumptions(job: WhatIfJob, state: Simulation, question: Question, res
     lost = filter(None, (state.pod(move.pod) for move in (*result.moves, *result.preempted)))
     if any(needs_copy(state, pod) and not find_pod_operator(pod) for pod in lost):
         yield Assumed.STAND_INS
-    replaces_pods = result.moves or result.preempted or any(row.status == "updated" for row in result.workloads)
-    if state.has_grace_periods and replaces_pods and question.kind not in ("outage", "drain"):
-        yield Assumed.PODS_STOP_AT_ONCE
     if state.departures.next_us() is not None:
         yield Assumed.PODS_KEEP_RUNNING
     may_scale = state.settings.get_autoscaling().mode != "off"

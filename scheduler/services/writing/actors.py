@@ -17,7 +17,7 @@ SCHEDULER_SUFFIX = " (scheduler)"
 _SCHEDULER, _CONTROLLER, _SIMULATION = "the scheduler", "a controller", "the simulation"
 _MAX_ACTOR_LENGTH = 150
 _COMMANDS = (*SETTING_EVENTS, "Reset")
-_STEPS = ("Reconciled", "NodesChecked", "DrainRetried", "ScenarioStepPlayed", "CycleFinished")
+_STEPS = ("Reconciled", "NodesChecked", "DrainRetried", "DrainContinued", "ScenarioStepPlayed", "CycleFinished")
 
 
 def name_scheduler_actor(username: str) -> str:

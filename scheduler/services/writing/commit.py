@@ -15,7 +15,7 @@ from django.db import DatabaseError, DataError, connection
 
 from config.write_tracking import SavedWrites, get_saved_writes
 from scheduler import store
-from scheduler.engine.commands import AdvanceClock, Command
+from scheduler.engine.commands import AdvanceClock, Command, DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectPatched, ObjectUpdated
@@ -83,7 +83,7 @@ def execute(cluster_id: int, *commands: Command, actor: str = "") -> Committed:
         """Handle the commands in order, and return all their events."""
         return [event for command in commands for event in simulation.handle(admit_command(simulation, command))]
 
-    return write(cluster_id, decide, actor=actor)
+    return write(cluster_id, decide, actor=actor, is_drain=any(isinstance(command, DrainNodes) for command in commands))
 
 
 def write(

@@ -10,8 +10,9 @@ from scheduler.engine.admission.requests import Request
 from scheduler.engine.objects import ObjectKey, Pod, merge_patch
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.state.draining import list_drained_pods
 from scheduler.engine.state.owners import controller_of
-from scheduler.engine.state.write_requests import build_deletion, build_eviction, build_stored_manifest
+from scheduler.engine.state.write_requests import build_eviction, build_stored_manifest
 from scheduler.what_if.admission.reviews import (
     Review,
     has_reviewers,
@@ -28,8 +29,8 @@ UNEVALUATED = "admission policies on nodes and deletions"
 UNCHECKED_POLICIES = Caveat.not_checked("node-policies", UNEVALUATED)
 
 
-def judge_drain(assessment: Assessment, name: str, *, deletes: bool = False) -> Iterator[Caveat]:
-    """Yield what refuses, or may refuse, the cordon of a node and the eviction or deletion of its pods."""
+def judge_drain(assessment: Assessment, name: str) -> Iterator[Caveat]:
+    """Yield what refuses, or may refuse, the cordon of a node and the eviction of its pods."""
     run = assessment.run
     if not has_reviewers(run.before):
         return
@@ -40,14 +41,11 @@ def judge_drain(assessment: Assessment, name: str, *, deletes: bool = False) -> 
             yield Caveat.blocker("cordon-refused", ("Node", "", name), *cause, node=name)
         if review.doubt:
             yield UNCHECKED_POLICIES
-    for pod in (found.pod for found in run.before.cluster.pods_on(name) if not is_node_bound(found.pod)):
-        request = build_deletion(run.before, get_key("Pod", pod)) if deletes else build_eviction(pod)
-        review = review_request(run, request)
+    for pod in list_drained_pods(run.before, name):
+        review = review_request(run, build_eviction(pod))
         assessment.webhooks += review.webhooks
         if review.refusal:
             yield block_eviction(pod, review.refusal)
-        elif review.doubt and deletes:
-            yield UNCHECKED_POLICIES
         elif review.doubt:
             yield Caveat.unknown("admission", f"The eviction of {pod.key}: {review.doubt}", subject=get_key("Pod", pod))
 

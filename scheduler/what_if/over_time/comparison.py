@@ -68,7 +68,7 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
     run.decide = decide
     if question.scenario:
         run.max_steps = question.max_steps or run.max_steps + _STEPS_PER_ARRIVAL * len(question.scenario.steps)
-        _configure(run, contender, cycle_us=0)
+        _configure(run, contender, cycle_us=0, grace_periods=baseline.source.settings.grace_periods)
         trial = play_scenario(baseline, run, question.scenario)
     else:
         run.max_steps = question.max_steps or run.max_steps * question.restarts
@@ -144,7 +144,7 @@ def _list_assumptions(baseline: Baseline, question: Question) -> Iterator[Caveat
     else:
         text = "Workloads restart one at a time, in random order. DaemonSets, Jobs and bare pods do not restart."
     yield Caveat.assumption("over-time", text)
-    is_graceful = question.restarts and baseline.source.settings.grace_periods
+    is_graceful = baseline.source.has_grace_periods
     stopping = "hold their room for their whole grace period" if is_graceful else "stop at once"
     text = f"New pods become ready, and deleted pods {stopping}. Volumes that wait for a consumer are provisioned."
     yield Caveat.assumption("pods-start", text)

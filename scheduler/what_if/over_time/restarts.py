@@ -8,7 +8,6 @@ import numpy as np
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.workloads import SERVING_KINDS, WorkloadSummary, count_all_replicas, get_workload
 from scheduler.engine.clock import SECOND_US, to_rfc3339
-from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.events import Event
 from scheduler.engine.objects import Pod, UnitedDeployment
 from scheduler.engine.objects.base import Manifest, get_key
@@ -32,7 +31,6 @@ _RESTARTED_KINDS = (*SERVING_KINDS, "ReplicaSet", "ReplicationController")
 def play_restarts(baseline: Baseline, run: Run, rounds: int) -> Trial:
     """Restart every workload `rounds` times, in an order that depends only on the seed. Metrics are final values."""
     state, meter = run.after, Meter(run.after)
-    state.stops_at_once = False  # a replacement is scheduled while the old pod still holds its room
     readings = [meter.read()]
     preempted = 0
 
@@ -136,7 +134,7 @@ def _evict_singly(run: Run, summary: WorkloadSummary) -> None:
 def _replace_pod(run: Run, pod: Pod) -> None:
     """Evict a pod, and record its replacement as a step. In a replay, a controller would give that another name."""
     state, evicted_us, created = run.after, run.after.now_us, len(run.created)
-    run.evict(pod, grace_seconds=OWN_GRACE_PERIOD)
+    run.evict(pod)
     run.settle()
     if needs_copy(state, pod):
         return

@@ -108,7 +108,7 @@ class Installation:
             runner = self._tool.name_runner(hook)
             is_recreated = key[0] in MANAGED and self._run.after.cluster.get(*key) and self._tool.deletes_first(hook)
             if key[0] in _AWAITED_HOOKS or is_recreated:
-                self._delete(key)
+                self._delete(key, is_immediate=True)  # the tool waits until it is gone
             self._apply_all([hook])
             if is_recreated and key[0] not in _AWAITED_HOOKS and self._run.after.cluster.get(*key):
                 self._record_recreation(key, f"It is a hook, which {runner} deletes and creates again.")
@@ -138,17 +138,18 @@ class Installation:
             return False
         if run.is_exhausted or not summary.pods or summary.pending or summary.missing:
             return False
-        self._delete(key)
+        self._delete(key, grace_seconds=0)  # its pods have ended
         text = f"The {self._tool.name_runner(hook)} hook {format_title(key)} fits, and is assumed to complete."
         self._assessment.add(Caveat.assumption("hook-completes", text, subject=key))
         return True
 
-    def _delete(self, key: ObjectKey) -> None:
+    def _delete(self, key: ObjectKey, **options: int) -> None:
+        """Delete an object if it exists. `options` are those of `DeleteObject`."""
         state = self._run.after
         if state.cluster.get(*key) is None:
             return
         controllers = [other for other in self._assessment.baseline.replicas if state.cluster.get(*other)]
-        self._run.change("delete", key)
+        self._run.change("delete", key, options)
         collected = (other for other in controllers if state.cluster.get(*other) is None)
         for deleted in (key, *collected):
             self._assessment.required.pop(deleted, None)
@@ -212,7 +213,7 @@ class Installation:
         if is_workload:
             self._methods[update.method] = None
         if kind in MANAGED and self._tool.runs_hooks and not self._tool.is_helm and is_replaced_by_force(manifest):
-            self._delete(key)
+            self._delete(key, is_immediate=True)
             self._create(key, admitted)
             self._record_recreation(key, "It has Force=true,Replace=true, so Argo CD deletes and creates it again.")
             return True

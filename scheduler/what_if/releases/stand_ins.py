@@ -179,7 +179,7 @@ class Rollout:
         kept = pods[: max(len(pods) - surplus, 0)]
         for pod in pods[len(kept) :]:
             self.assessment.required[self.assessment.find_controller(pod)] = "updated"
-            self.assessment.run.change("delete", get_key("Pod", pod))
+            self.assessment.run.change("delete", get_key("Pod", pod), {"by": "its operator"})
         self.running.pods = [pod for pod in self.running.pods if pod in kept]
 
     def _has_same_template(self) -> bool:

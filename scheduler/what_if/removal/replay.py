@@ -11,6 +11,7 @@ from scheduler.engine.state.work import KARPENTER
 from scheduler.what_if import drain
 from scheduler.what_if.assessment import Assessment, TaskResult, summarize_damage
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.drain_gaps import record_gaps
 from scheduler.what_if.known_failures import describe_pod_failure
 from scheduler.what_if.local_data import judge_host_data, judge_local_data
 from scheduler.what_if.nodes import add_nodes
@@ -69,19 +70,21 @@ def _replay(baseline: Baseline, plan: Plan, seed: int, group_by: str) -> tuple[T
         if pod.priority < plan.cutoff and plan.owners.get(pod.node_name) != KARPENTER
     }
     drained, suspects = dict[str, list[Pod]](), None
+    run.readiness = []
     for replacements, names in _list_stages(baseline, plan):
         add_nodes(run, (replacement.manifests for replacement in replacements))
         drained |= {name: [info.pod for info in state.cluster.pods_on(name)] for name in names}
         drain.cordon_nodes(run, names)
-        waves = [names] if seed else drain.split_into_waves(baseline, names)
-        if not all(drain.evict_pods(assessment, wave) for wave in waves):
+        if not drain.drain_in_turn(assessment, names):
             break
         drain.delete_nodes(run, names)
         waiting = (queued.pod for queued in state.queue if queued.key not in baseline.pending)
         if suspects is None and any(pod.priority >= plan.cutoff for pod in waiting):
             suspects = dict(drained)
     assessment.collect((*judge_local_data(run), *judge_host_data(run)))
-    return replace(assessment.finish(), assessment=assessment), suspects or drained
+    outcome = assessment.finish()
+    record_gaps(assessment, outcome.result.workloads)
+    return replace(outcome, assessment=assessment), suspects or drained
 
 
 def _find_culprits(baseline: Baseline, result: Result, drained: dict[str, list[Pod]], is_large: bool) -> dict[str, str]:

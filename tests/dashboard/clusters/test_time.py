@@ -10,7 +10,7 @@ from dashboard.clusters.forms import KIND
 from scheduler import services, store
 from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.models import Cluster, Event, Node, Pod
-from scheduler.services import cycle_step, node_delete
+from scheduler.services import cycle_step, objects_delete
 from scheduler.services.resources.mirrors import create_mirror
 from tests.scheduler.builders import a_cluster
 
@@ -147,7 +147,7 @@ def test_redo_is_offered_only_while_it_brings_something_back(admin_client):
 def test_a_message_that_tells_of_an_undo_carries_its_redo(admin_client):
     cluster = a_cluster(nodes=2)
     first = Cluster.objects.get(pk=cluster.pk).seq + 1
-    last = node_delete(cluster.pk, "node-1").last_seq
+    last = objects_delete(cluster.pk, [("Node", "", "node-1")]).last_seq
     undo = f"/c/{cluster.name}/undo/"
     told = admin_client.post(undo, {"range": f"{first}-{last}"}, follow=True).content.decode()
     [head] = re.findall(r'name="redo" value="(\d+)"', told)

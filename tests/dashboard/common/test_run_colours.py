@@ -246,7 +246,7 @@ def act_at_random(random, cluster):
         lambda: services.objects_apply(cluster.pk, [build_united(*random.sample("stuvw", 2))]),
         lambda: services.objects_apply(cluster.pk, [a_node(random.choice(AWKWARD_NAMES))]),
         lambda: services.node_clone(cluster.pk, node, 1),
-        lambda: len(list(state.objects("Node"))) > 1 and services.node_delete(cluster.pk, node),
+        lambda: len(list(state.objects("Node"))) > 1 and services.objects_delete(cluster.pk, [("Node", "", node)]),
         lambda: [services.take_step(cluster.pk) for _ in range(4)],
         lambda: finish_run(cluster),
     ]

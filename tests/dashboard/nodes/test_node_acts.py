@@ -143,7 +143,7 @@ def test_a_deletion_does_what_its_preview_says(lab):
     with store.reading(lab.pk) as simulation:
         told = lines(delete_preview(simulation, lab.pk, "node-0"))
     assert set(told["are not recreated"]) == {"default/bare-1", "default/log-1"}
-    services.node_delete(lab.pk, "node-0")
+    services.objects_delete(lab.pk, [("Node", "", "node-0")])
     settle(lab)
     now = where(lab)
     assert not Node.objects.filter(cluster=lab, name="node-0").exists()
@@ -155,7 +155,7 @@ def test_with_controllers_new_pods_land_where_the_preview_says():
     more = [a_node("node-1", cpu="8"), *running(deployment("web", 2, "1500m"), "node-0", "node-0")]
     cluster = a_cluster(nodes=1, pods=0, bound=0, more=more, settings={"controllers": True})
     expected = [landing.node for landing in preview_of(cluster, ignore_budgets=False).rehearsed.landings.values()]
-    services.nodes_drain(cluster.pk, ["node-0"], ignore_budgets=False)
+    services.nodes_drain(cluster.pk, ["node-0"])
     settle(cluster)
     assert expected == list(where(cluster).values()) == ["node-1"] * 2
 
@@ -238,7 +238,9 @@ def test_every_deed_is_an_event_of_its_actor_and_can_be_undone(mira, lab, deed):
 @pytest.mark.database
 def test_one_undo_takes_back_all_that_went_with_a_node(lab, deed):
     before = tables(lab)
-    services.nodes_drain(lab.pk, ["node-0"]) if deed == "drain" else services.node_delete(lab.pk, "node-0")
+    services.nodes_drain(lab.pk, ["node-0"]) if deed == "drain" else services.objects_delete(
+        lab.pk, [("Node", "", "node-0")]
+    )
     found, _ = services.undo(lab.pk)
     assert found.text.startswith("Node node-0")
     assert tables(lab) == before
@@ -330,7 +332,7 @@ def test_of_many_clones_the_first_and_the_last_are_named(mira, lab, copies, name
 def test_a_node_that_is_not_there_is_refused():
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="one")
     with pytest.raises(Refused):
-        services.node_delete(cluster.pk, "ghost")
+        services.objects_delete(cluster.pk, [("Node", "", "ghost")])
     with pytest.raises(Refused, match="Node ghost not found"):
         services.node_clone(cluster.pk, "ghost", 1)
 

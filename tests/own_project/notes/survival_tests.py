@@ -163,7 +163,7 @@ def test_a_receiver_can_read_an_object_that_an_edit_in_the_past_replaces(cluster
 
     def replace_node():
         for _ in range(2):
-            services.node_delete(cluster.pk, "node-1")
+            services.objects_delete(cluster.pk, [("Node", "", "node-1")])
             cluster.nodes.create(name="node-1")
 
     seen, old = [], Note.objects.create(node=cluster.nodes.get(name="node-1")).node
@@ -227,7 +227,7 @@ def test_a_key_that_only_the_database_checks_is_a_refusal_too(cluster):
     node = Lock.objects.create(unguarded_node=Node.objects.first()).unguarded_node
     deletions = [
         node.delete,
-        partial(services.node_delete, cluster.pk, node.name),
+        partial(services.objects_delete, cluster.pk, [("Node", "", node.name)]),
         partial(services.cluster_delete, cluster.pk),
     ]
     for delete in deletions:

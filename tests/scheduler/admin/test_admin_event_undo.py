@@ -17,7 +17,7 @@ BUTTON = re.compile(r'formaction="([^"]+)" name="range" value="([\d-]+)">([^<]+)
 @pytest.fixture
 def cluster():
     cluster = a_cluster(nodes=3, pods=1)
-    services.node_delete(cluster.pk, "node-2")
+    services.objects_delete(cluster.pk, [("Node", "", "node-2")])
     return cluster
 
 

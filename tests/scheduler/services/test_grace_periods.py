@@ -357,9 +357,9 @@ def test_each_effect_of_a_condition_is_one_action_to_undo(capsys):
             "Delete",
             ["Terminating"],
         ),
-        (lambda pk: services.node_delete(pk, "n1"), "Delete", []),
+        (lambda pk: services.objects_delete(pk, [("Node", "", "n1")]), "Delete", []),
         (lambda pk: services.nodes_drain(pk, ["n1"]), "Drain", []),
-        (lambda pk: services.nodes_drain(pk, ["n1"], graceful=True), "Drain", ["Terminating"]),
+        (lambda pk: services.nodes_drain(pk, ["n1"]), "Drain", ["Terminating"]),
     ],
 )
 def test_services_delete_at_once_unless_they_are_asked_for_a_grace_period(change, action, left):

@@ -109,7 +109,7 @@ def test_no_demo_contradicts_itself(name):
 
 @pytest.mark.slow
 def test_an_edit_that_contradicts_the_log_has_no_forecast(cluster, admin_client, plain_static):
-    services.node_delete(cluster.pk, "replaced")
+    services.objects_delete(cluster.pk, [("Node", "", "replaced")])
     rename_in_log("replaced", "other")
     frame, comparison = fetch_late_frame(admin_client, "test"), admin_client.get("/c/test/edits/compare/")
     assert comparison.status_code == 404

@@ -36,7 +36,7 @@ def play(cluster_id, *steps):
 @pytest.mark.parametrize(
     "delete",
     [
-        pytest.param(lambda pk: services.node_delete(pk, "node-0"), id="page"),
+        pytest.param(lambda pk: services.objects_delete(pk, [("Node", "", "node-0")]), id="page"),
         pytest.param(lambda pk: services.objects_delete(pk, [("Node", "", "node-0")]), id="admin"),
         pytest.param(lambda pk: play(pk, {"action": "delete", "object": NODE}), id="scenario"),
     ],

@@ -17,7 +17,7 @@ from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.diagnosis.unsimulated import find_unsimulated
 from scheduler.engine.cluster.incremental import IncrementalCache
 from scheduler.engine.cluster.pod_label_index import PodLabelIndex
-from scheduler.engine.commands import AddObject, DeleteNodes, DeleteObject, DrainNodes, Schedule, UpdateObject
+from scheduler.engine.commands import AddObject, DeleteObject, DrainNodes, Schedule, UpdateObject
 from scheduler.engine.controllers.resting import RestingWorkloads
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.objects import api_kind, get_kind, merge_patch
@@ -105,7 +105,7 @@ def draw_command(state, draw):
         lambda: build_autoscaler(choose("Deployment"), name),
         lambda: DeleteObject(*choose("Pod"), grace_seconds=draw.choice([0, 30])),
         lambda: DeleteObject(*choose(*MANAGED, "ControllerRevision", "PersistentVolumeClaim")),
-        lambda: DeleteNodes((choose("Node")[2],)),
+        lambda: DeleteObject("Node", "", choose("Node")[2]),
         lambda: DrainNodes((choose("Node")[2],)),
     ]
     return draw.choice(builders)()

@@ -27,7 +27,7 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 19
+CHECKPOINT_FORMAT = 20
 """The version of the checkpoint format. The store uses no other, and replays the log instead."""
 
 _READABLE_FORMATS = (4, 5, *range(11, CHECKPOINT_FORMAT + 1))  # the same layout, with fewer fields

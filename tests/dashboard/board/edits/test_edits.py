@@ -95,7 +95,7 @@ def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
 def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, left):
     services.objects_apply(cluster.pk, [budget("web", minAvailable=least)])
     run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
-    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"]))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == (verdict, left)
     assert (list_actions(cluster)[-1], outcome.is_hidden) == ("Drain a", bool(left))
 
@@ -132,7 +132,7 @@ def test_a_blocked_drain_is_a_warning_that_outlasts_the_list_of_edits(cluster, b
     monkeypatch.setattr("scheduler.selectors.edits._LISTED", 1)
     services.objects_apply(cluster.pk, [budget("web", minAvailable=4)])
     run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
-    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"]))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == ("fails", 2)
     run_edit(cluster, services.objects_apply(cluster.pk, [a_node("c")]))
     [warning] = browser.get("/c/test/problems/").context["warned"]
@@ -147,7 +147,7 @@ def test_a_cordon_does_not_hide_what_is_saved_with_it(cluster, browser):
 
 def test_a_drain_names_the_switchover_that_it_assumes(tmp_path):
     cluster = import_objects(tmp_path, [*zoned_nodes(2), *postgres("a1", "b1", "c1")])
-    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a1"], ignore_budgets=False))
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a1"]))
     assert (outcome.verdict, "Assumed: The operator switches the primary" in outcome.details) == ("ok", True)
 
 
@@ -163,7 +163,7 @@ def test_a_daemon_set_counts_a_tainted_node_until_its_pods_change(tmp_path):
         return summarize_workloads(state)["DaemonSet", "default", "agent"].desired
 
     assert count_desired(services.nodes_cordon(cluster.pk, ["a"])) == 2
-    assert count_desired(services.node_delete(cluster.pk, "b")) == 1
+    assert count_desired(services.objects_delete(cluster.pk, [("Node", "", "b")])) == 1
 
 
 @pytest.mark.slow
@@ -219,7 +219,7 @@ def test_a_drain_does_not_cure_a_crash(tmp_path):
 
 def test_an_edit_that_takes_a_waiting_pods_only_node_fails(cluster):
     services.objects_apply(cluster.pk, [a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"})])
-    outcome = run_edit(cluster, services.node_delete(cluster.pk, "a"))
+    outcome = run_edit(cluster, services.objects_delete(cluster.pk, [("Node", "", "a")]))
     assert (outcome.verdict, outcome.heading) == ("fails", "`default/pinned` would stay Pending.")
 
 
@@ -277,7 +277,7 @@ def test_the_migration_finds_the_snapshot_and_the_edits_in_a_log(cluster):
     services.nodes_cordon(key, ["b"], cordoned=False)
     services.objects_apply(key, [a_pod("undone")])
     services.undo(key)
-    services.node_delete(key, "a")
+    services.objects_delete(key, [("Node", "", "a")])
     finish_run(cluster)
     actions = ["Enable controllers", "Scale from 0 to 3 default/web", "Cordon 2 Nodes", "Uncordon b", "Delete a"]
     starts = list(Edit.objects.values_list("first_seq", flat=True))

@@ -30,7 +30,7 @@ def read_words(cluster):
 
 
 def drain(cluster, node):
-    services.nodes_drain(cluster.pk, [node], ignore_budgets=False, graceful=True, requeues=False)
+    services.nodes_drain(cluster.pk, [node])
 
 
 @pytest.mark.slow

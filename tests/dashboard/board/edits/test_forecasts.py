@@ -75,7 +75,7 @@ def test_an_edit_in_the_past_is_not_credited_with_later_edits_and_names_those_th
     services.take_step(tour.pk)
     services.objects_apply(tour.pk, [a_node("extra")])
     head = services.nodes_cordon(tour.pk, ["node-a3"]).last_seq
-    edit_at(tour.pk, tour.seq, head, lambda: services.node_delete(tour.pk, "node-a3"))
+    edit_at(tour.pk, tour.seq, head, lambda: services.objects_delete(tour.pk, [("Node", "", "node-a3")]))
     forecast = forecast_last(tour)
     assert "preview" not in forecast.outcome.text
     assert ["Cordon" in text for text in forecast.skipped] == [True]
@@ -125,7 +125,7 @@ def test_a_pod_that_was_yet_to_go_to_a_lost_node_is_not_interrupted(tmp_path):
 @pytest.mark.slow
 def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
     cluster = import_objects(tmp_path, [*WEB_ON_A, build.budget("web", minAvailable=2)])
-    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, graceful=True)
+    services.nodes_drain(cluster.pk, ["a"])
     assert read_answer(cluster)[0] == "fails"
     finish_run(cluster)
     assert ["blocked" in text for text in load_edit_warnings(cluster)] == [True]
@@ -314,7 +314,7 @@ def test_a_lifecycle_hook_that_would_hold_the_update_is_a_doubt(tmp_path):
 def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
     cluster = DEMOS["rollout"]()
     finish_run(cluster)
-    services.node_delete(cluster.pk, "a-2")
+    services.objects_delete(cluster.pk, [("Node", "", "a-2")])
     assert "New pods of `shop/storefront` would be Pending for up to 30s." in forecast_last(cluster).outcome.details
     workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 2)
     assert read_answer(cluster)[1].startswith("4 pods of `shop/storefront` would be deleted")

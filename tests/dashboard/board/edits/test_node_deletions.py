@@ -35,19 +35,19 @@ def test_the_confirmation_and_the_forecast_name_a_broken_budget(tmp_path, unavai
     cluster = import_web(tmp_path, unavailable)
     verdict = describe_deletion([Node.objects.get(name="a")])[0]
     assert verdict == f"Verdict: ok. The deletion moves 2 pods.{confirmed}"
-    services.node_delete(cluster.pk, "a")
+    services.objects_delete(cluster.pk, [("Node", "", "a")])
     assert forecast_last(cluster).outcome.reason == foreseen
 
 
 def test_a_drain_breaks_no_budget(tmp_path):
     cluster = import_web(tmp_path)
-    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False)
+    services.nodes_drain(cluster.pk, ["a"])
     assert "budget for a while" not in forecast_last(cluster).outcome.details
 
 
 def test_a_nodes_finalizer_is_not_checked(tmp_path):
     cluster = import_web(tmp_path, finalizers=["example.com/drain"])
-    services.node_delete(cluster.pk, "a")
+    services.objects_delete(cluster.pk, [("Node", "", "a")])
     assert "whether the finalizer example.com/drain drains a node first" in forecast_last(cluster).outcome.not_checked
 
 
@@ -58,7 +58,7 @@ def test_problems_counts_a_workload_whose_new_pods_are_on_their_way(tmp_path, ad
 
     cluster = import_web(tmp_path)
     assert count_degraded() == 0
-    services.node_delete(cluster.pk, "a")
+    services.objects_delete(cluster.pk, [("Node", "", "a")])
     services.take_step(cluster.pk)
     assert admin_client.get("/c/test/problems/count.json").json()["problems"] == 0
     assert count_degraded() == admin_client.get("/c/test/workloads/").context["short"] == 1

@@ -41,6 +41,6 @@ def test_the_forecast_counts_no_member(tmp_path):
 def test_a_gang_that_has_started_goes_on_with_fewer_pods(tmp_path):
     cluster = import_objects(tmp_path, [build.node("a"), build.node("b", cpu="2"), GROUP, build_members(3)])
     finish_run(cluster)
-    services.nodes_drain(cluster.pk, ["b"], ignore_budgets=False, graceful=True, requeues=False)
+    services.nodes_drain(cluster.pk, ["b"])
     finish_run(cluster)
     assert [problem.ready for problem in get_audit(cluster).problems] == [2]

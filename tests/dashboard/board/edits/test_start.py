@@ -254,7 +254,7 @@ def test_a_forecast_of_an_earlier_release_does_not_read_as_a_fact(cluster, brows
 def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, browser):
     moment = services.take_step(cluster.pk)
     head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
-    edit_at(cluster.pk, moment, head, lambda: services.node_delete(cluster.pk, "b"))
+    edit_at(cluster.pk, moment, head, lambda: services.objects_delete(cluster.pk, [("Node", "", "b")]))
     run_to_end(cluster)
     assert re.match(
         r"5 edits 1 edit skipped .* Cordon: b from the old run, skipped: Node b does not exist", read_menu(browser)

@@ -71,7 +71,7 @@ def test_an_outage_keeps_its_harmed_workloads_through_its_run_and_an_inert_edit(
 @pytest.mark.slow
 def test_a_second_edit_moves_no_node_and_keeps_the_marks_of_the_first(admin_client):
     cluster = create_production()
-    services.node_delete(cluster.pk, "ip-10-0-6-103.ec2.internal", requeues=False)
+    services.objects_delete(cluster.pk, [("Node", "", "ip-10-0-6-103.ec2.internal")])
     take_steps(cluster, 3)
     first = read_picture(fetch_late_frame(admin_client, "outage")["picture"])["nodes"]
     pod = cluster.pods.filter(name__startswith="checkout").exclude(node_name="").first()
@@ -236,7 +236,7 @@ def test_a_headline_has_the_pods_that_come_or_go_with_a_rollout(admin_client, ki
 @pytest.mark.parametrize(("shift_us", "effect"), [(0, "default/web was down for a while."), (-1, "moved to")])
 def test_a_result_has_the_downtime_of_its_forecast_if_the_run_went_as_foreseen(admin_client, shift_us, effect):
     cluster = create_settled(build_workload("web", 1))
-    services.node_delete(cluster.pk, cluster.pods.get().node_name, requeues=False)
+    services.objects_delete(cluster.pk, [("Node", "", cluster.pods.get().node_name)])
     assert read_headline(admin_client).endswith("default/web would be down for a while.")
     saved = Edit.objects.get().forecast
     Edit.objects.update(forecast=saved | {"end_us": saved["end_us"] + shift_us})

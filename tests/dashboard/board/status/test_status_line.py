@@ -60,7 +60,7 @@ def skip_an_edit(cluster):
     start = cluster.seq
     services.take_step(cluster.pk)
     head = services.nodes_cordon(cluster.pk, ["node-1"]).last_seq
-    edit_at(cluster.pk, start, head, partial(services.node_delete, cluster.pk, "node-1"), "")
+    edit_at(cluster.pk, start, head, partial(services.objects_delete, cluster.pk, [("Node", "", "node-1")]), "")
 
 
 def undo_another_edit(cluster, client):

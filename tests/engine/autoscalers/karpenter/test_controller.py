@@ -8,7 +8,7 @@ from scheduler.analysis.dry_run import DryRun
 from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.autoscalers.karpenter.provisioning import measure_pool_usage, read_options
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import DeleteNodes
+from scheduler.engine.commands import DeleteObject
 from scheduler.engine.objects.karpenter import POOL_LABEL, CatalogSpec
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from tests.autoscaler_inputs import TYPE, a_pool, require
@@ -100,7 +100,7 @@ def test_deleting_a_node_deletes_its_claim_and_its_pods_get_another():
     world.deploy(1)
     world.settle()
     (first,) = world.added
-    world.do(DeleteNodes((first.name,)))
+    world.do(DeleteObject("Node", "", first.name))
     world.settle()
     assert [claim.name for claim in world.simulation.objects("NodeClaim")] == [world.added[0].name] != [first.name]
 

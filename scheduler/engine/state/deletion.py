@@ -1,0 +1,53 @@
+"""Deletes an object as the API server does, with the same effect wherever the request comes from."""
+
+from scheduler.engine.commands import DeleteObject
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
+from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
+from scheduler.engine.state.finalizers import has_stopped, list_foreign_finalizers
+from scheduler.engine.state.foreground import begin_deletion, waits_in_foreground
+from scheduler.engine.state.listing import NEEDED_KINDS, is_missing, record_deletion
+from scheduler.engine.state.nodes import delete_node
+from scheduler.engine.state.operator_pods import find_pod_operator
+from scheduler.engine.state.removal import BY_USER, remove
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import check_grace_seconds, delete_gracefully, remove_stopped_pod
+
+
+def delete_object(state: SimulationState, command: DeleteObject) -> None:
+    """Delete an object, or leave it Terminating. Raises Refused and Invalid."""
+    check_grace_seconds(command.grace_seconds)
+    key, cause = (command.kind, command.namespace, command.name), command.cause
+    if command.is_requeued or cause == "rescheduled":
+        remove(state, *key, cause, command.by, is_immediate=True, reclaims=False)
+    elif command.kind == "Node":
+        delete_node(state, command.name, is_forced=not command.grace_seconds, is_immediate=command.is_immediate)
+    elif command.is_foreground and waits_in_foreground(state, key):
+        begin_deletion(state, key, cause, command.by)
+    else:
+        by = command.by or ("" if cause else _name_deleter(state, key))
+        delete_gracefully(state, key, cause, by, command.grace_seconds, is_immediate=command.is_immediate)
+    if command.kind in NEEDED_KINDS and not cause and not is_missing(state, *key):
+        record_deletion(state, key)
+
+
+def _name_deleter(state: SimulationState, key: ObjectKey) -> str:
+    """Return the `by` of a user's deletion, which sets an operator's pod apart from those that the operator removes."""
+    pod = state.cluster.get(*key)
+    return BY_USER if isinstance(pod, Pod) and find_pod_operator(pod) and not pod.is_finished else ""
+
+
+def finish_deletion(state: SimulationState, key: ObjectKey, old: KubernetesObject) -> None:
+    """Go on with the deletion of a Terminating object, if an update of `old` has removed its last finalizer."""
+    new = state.cluster.get(*key)
+    if new is None or not old.metadata.finalizers or list_foreign_finalizers(new):
+        return
+    if new.metadata.finalizers and not list_foreign_finalizers(old):
+        return
+    if isinstance(new, Pod):
+        if has_stopped(new) or new.is_finished or new.metadata.deletion_grace_period_seconds == 0:
+            remove_stopped_pod(state, new)
+    elif key[0] == "Node":
+        delete_node(state, key[2])
+    else:
+        cause, by = (new.annotations.get(name, "") for name in (DELETION_CAUSE, DELETED_BY))
+        delete_gracefully(state, key, cause, by, is_immediate=not new.metadata.finalizers and key[0] != "Namespace")
