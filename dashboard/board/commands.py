@@ -12,8 +12,8 @@ The commands, with the fields that they read:
 - try-weights is the board's Try for the scores of `pod`. It needs `at` and `head`, and answers with the `address` of
   the cluster, or of a new branch.
 - let-win repeats `cycle` with `node` as the winner of its tie. It needs `head`, and answers with an `address` and `at`.
-- drain, lose, scale (`replicas`), restart-pods, delete-pod and schedule-one-more change what is `selected` on the
-  board, also `at` a past event, and answer with an `address`. The last steps to the new pod's `cycle`, or with
+- drain, lose, scale (`replicas`), restart-pods, delete-pod (`force`) and schedule-one-more change what is `selected`
+  on the board, also `at` a past event, and answer with an `address`. The last steps to the new pod's `cycle`, or with
   `stops_before` to just before it. If that cycle does not come, its `note` says why.
 
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
@@ -82,6 +82,7 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     selected: str = ""
     replicas: Annotated[int, msgspec.Meta(ge=0, le=MAX_REPLICAS)] | None = None
     stops_before: bool = False
+    force: bool = False
 
 
 @require_POST
@@ -298,7 +299,7 @@ def _edit_selection(request: HttpRequest, cluster_id: int, order: CommandRequest
         elif order.command == "lose":
             change = build_loss(state, selection)
         elif order.command == "delete-pod":
-            change = build_pod_deletion(selection.key, state)
+            change = build_pod_deletion(selection.key, force=order.force)
         elif order.command == "scale":
             change = build_scaling(selection.key, order.replicas)
         else:

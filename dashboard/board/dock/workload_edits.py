@@ -19,7 +19,6 @@ from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
-from scheduler.engine.state.stopping import needs_forced_deletion
 from scheduler.manifests.writes import Verb, admit_write
 from scheduler.services.edits.purposes import Purpose
 from scheduler.services.resources.objects import change_manifests, delete_objects
@@ -46,16 +45,14 @@ def build_restart(key: ObjectKey) -> TriedChange:
     return TriedChange(partial(_restart_pods, key), purpose)
 
 
-def build_pod_deletion(key: ObjectKey, shown: Simulation | None = None) -> TriedChange:
-    """Return a change that deletes the pod at once. Raises `Invalid` if the key is not a pod's.
-
-    It is titled as forced if the pod's node is not ready in the `shown` state.
-    """
+def build_pod_deletion(key: ObjectKey, *, force: bool) -> TriedChange:
+    """Return a change that deletes the pod, at once if `force` is set. Raises `Invalid` if the key is not a pod's."""
     if key[0] != "Pod":
         raise Invalid("must be a pod", "selected")
-    is_forced = shown is not None and (pod := shown.pod(format_name(key))) and needs_forced_deletion(shown, pod)
+    if not force:
+        return TriedChange(lambda state, _: delete_objects(state, [key]), Purpose())
     name = format_name(key)
-    purpose = Purpose(f"Force-delete {name}", summary=f"Force-deleted `{name}`") if is_forced else Purpose()
+    purpose = Purpose(f"Force-delete {name}", summary=f"Force-deleted `{name}`")
     return TriedChange(lambda state, _: delete_objects(state, [key], 0), purpose)
 
 

@@ -192,8 +192,9 @@ class SelectionDock extends HTMLElement {
 
   /** @param {Event} event */
   handleClick({ target }) {
-    const command = target instanceof Element && target.closest('[data-edit]')?.getAttribute('data-edit');
-    if (command) this.edit({ command });
+    const button = target instanceof Element ? target.closest('[data-edit]') : null;
+    const command = button?.getAttribute('data-edit');
+    if (command) this.edit(button?.hasAttribute('data-force') ? { command, force: true } : { command });
   }
 
   /** @param {Event} event */
@@ -202,7 +203,7 @@ class SelectionDock extends HTMLElement {
     this.edit({ command: 'scale', replicas: this.querySelector('input')?.valueAsNumber });
   }
 
-  /** A refused edit leaves the dock open. @param {{command: string, replicas?: number}} order */
+  /** A refused edit leaves the dock open. @param {{command: string, replicas?: number, force?: boolean}} order */
   async edit(order) {
     const { selected, workload } = this;
     if (this.hasAttribute('data-editing')) return;
