@@ -30,10 +30,9 @@ from scheduler.engine.values.integers import parse_whole_number
 
 EXPENSIVE_ROUTES = frozenset(
     {
-        "pod-fixes", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
-        "problem-fix", "problems-report", "workload-eviction", "workload-placement", "explain-pod",
-        "list-cycle-nodes", "scheduler_node_delete", "pod-issue", "pods-csv", "pods-json", "fix-result",
-        "edit-compare",
+        "pod-fixes", "what-if-compare", "list-problems", "list-findings", "problem-fix", "problems-report",
+        "workload-eviction", "workload-placement", "explain-pod", "list-cycle-nodes", "scheduler_node_delete",
+        "pod-issue", "pods-csv", "pods-json", "fix-result", "edit-compare",
     }
 )  # fmt: skip
 _WAIT = "wait"

@@ -84,5 +84,3 @@ class DrainForm(forms.Form):
         label="Ignore disruption budgets",
         help_text="Also delete pods protected by a PodDisruptionBudget, like kubectl drain --disable-eviction.",
     )
-    # The page asks for grace periods. A program that posts without this field gets an immediate drain.
-    graceful = forms.BooleanField(required=False, initial=True, widget=forms.HiddenInput)

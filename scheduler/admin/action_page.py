@@ -16,7 +16,6 @@ from scheduler.manifests.form_wording import locate_fault
 
 CONFIRMED = "_confirmed"
 MAX_LISTED = 100
-SENTENCE = "Effect"
 
 
 class ConfirmationForm(forms.Form):
@@ -39,9 +38,9 @@ class Preview:
     def listed(self) -> Sequence[Sequence[tuple[str, str]]]:
         """The displayed rows as (label, cell) pairs, for layouts that hide the table header.
 
-        The name column and the "Effect" column get an empty label.
+        The name column gets an empty label.
         """
-        labels = ["" if head in (self.heads[0], SENTENCE) else head.lower() for head in self.heads]
+        labels = ["" if head == self.heads[0] else head.lower() for head in self.heads]
         return [list(zip(labels, row, strict=True)) for row in self.rows[:MAX_LISTED]]
 
     @property

@@ -24,6 +24,7 @@ from scheduler.admin.past_tables import get_shown_cluster, read_shown_state
 from scheduler.admin.read_only import ReadOnlyForm, viewed
 from scheduler.admin.redirects import ReturningAdmin, link
 from scheduler.admin.relation_links import LinkingAdmin
+from scheduler.admin.terminating import record_deletions, take_deletion_message
 from scheduler.admin.undoing import record_commit, render_undo_buttons
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import age, count, join_words
@@ -224,6 +225,11 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         keys = [self.key_of(row) for row in rows]
         committed = objects_delete(cluster_id, keys, actor_of(request))
         record_commit(request, cluster_id, committed)
+        record_deletions(request, cluster_id, keys)
+
+    def message_user(self, request: HttpRequest, message: Any, *args: Any, **kwargs: Any) -> None:
+        """Show a message. Django's news of a deletion is replaced if that has left something Terminating."""
+        super().message_user(request, take_deletion_message(request, self.word) or message, *args, **kwargs)
 
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
         """List the side effects of the deletion, then the first `LISTED` objects, for the confirmation page."""

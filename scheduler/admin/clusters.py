@@ -189,11 +189,16 @@ class ClusterAdmin(ServiceAdmin):
         if change:
             Cluster.objects.filter(pk=obj.pk).update(description=obj.description)
             return
-        settings = set_version(Settings(controllers=True, keyed_draws=True), form.cleaned_data["version"])
+        settings = set_version(Settings(), form.cleaned_data["version"])
         options = {name: form.cleaned_data[name] for name in ("seed", "configuration", "description")}
         classes = [build_starter_class()] if request.user.has_perm(_ADD_NODE) else []  # the form says so to them
         obj.pk = cluster_create(
-            obj.name, [*classes, *form.cleaned_data["nodes"]], actor=actor_of(request), settings=settings, **options
+            obj.name,
+            [*classes, *form.cleaned_data["nodes"]],
+            actor=actor_of(request),
+            settings=settings,
+            is_empty=True,
+            **options,
         ).pk
         for notice in form.notices:
             self.message_user(request, str(notice), "warning")

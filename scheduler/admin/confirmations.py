@@ -19,7 +19,6 @@ from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster
 from scheduler.models.transactions import write_atomically
 from scheduler.services.accounts.access import may_view_sensitive
-from scheduler.what_if.preview import EvictionPreview
 
 SEEN = "seen"
 OUTDATED = "This has changed since you opened the page, so nothing was done. Review it and confirm again."
@@ -70,14 +69,6 @@ def _select_stated(manifest: Manifest) -> Manifest:
     if manifest.get("kind") == "Node":
         stated["status"] = [get_nested(manifest, "status", name) for name in ("allocatable", "capacity")]
     return stated
-
-
-def list_eviction_facts(preview: EvictionPreview) -> list[object]:
-    """Return a forecast's verdict and what becomes of each pod. Destinations are only examples, and do not count."""
-    fates = sorted((eviction.pod.key, eviction.pod.node_name, eviction.fate) for eviction in preview.evictions)
-    landings = {key: landing.status for key, landing in preview.landings.items()}
-    data_losses = sorted(eviction.pod.key for eviction in preview.evictions if eviction.loses_local_data)
-    return [preview.result.verdict, fates, landings, data_losses, sorted(preview.others)]
 
 
 def list_cluster_facts(cluster: Cluster) -> list[object]:

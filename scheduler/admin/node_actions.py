@@ -1,7 +1,7 @@
 """Bulk admin actions on nodes: cordon, uncordon, drain, taint, untaint, label and clone."""
 
-from collections import Counter
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -11,51 +11,32 @@ from django.forms import Form
 from django.http import HttpRequest, HttpResponse
 
 from scheduler.admin.action_forms import CopiesForm, DrainForm, LabelForm, TaintForm, UntaintForm
-from scheduler.admin.action_page import SENTENCE, ActionPage, Preview
+from scheduler.admin.action_page import ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin, actor_of
-from scheduler.admin.confirmations import list_eviction_facts
 from scheduler.admin.moments import mark_as_asking
 from scheduler.admin.node_taints import explain_taint_override
-from scheduler.admin.past_tables import read_shown_state
-from scheduler.admin.undoing import record_commit
-from scheduler.engine.commands import OWN_GRACE_PERIOD as AT_ONCE_IF_READY
-from scheduler.engine.commands import DrainNodes
-from scheduler.engine.commands import DrainNodes as DeleteNodes
+from scheduler.admin.past_tables import get_shown_cluster, read_shown_state
+from scheduler.admin.preview import UnsavedForecast, forecast_drain
+from scheduler.admin.undoing import has_written, record_commit
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, join_sentences, strip_markup
 from scheduler.engine.objects import Taint, merge_patch
-from scheduler.engine.objects.base import Manifest, get_controller
-from scheduler.engine.objects.pods import is_static
-from scheduler.engine.state.evictions import Fate, PodEviction
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.evictions import list_empty_dirs
 from scheduler.engine.values.taints import format_taint
 from scheduler.models import Cluster, Node
-from scheduler.selectors.evictions import preview_evictions
-from scheduler.services import nodes_cordon, nodes_drain, objects_change
+from scheduler.services import execute, nodes_cordon, objects_change
 from scheduler.services.resources.node_changes import node_clone
+from scheduler.services.trials.drains import build_drain_command
 from scheduler.services.writing.commit import Committed
-from scheduler.what_if.preview import EvictionPreview, LandingStatus
+from scheduler.what_if.forecast.table import Rank
 
-FATES: dict[Fate, str] = {
-    "requeued": "will be requeued",
-    "replaced": "will be recreated",
-    "lost": "will be deleted",
-    "blocked": "cannot be evicted",
-    "terminating": "will stay Terminating",
-    "stays": "will be ignored",
-}
-_LANDINGS: dict[LandingStatus, str] = {
-    "rescheduled": "is rescheduled to ",
-    "pending": "would stay Pending: ",
-    "fails": "would not run again: ",
-    "unknown": "has an unknown outcome: ",
-    "stuck": "cannot be evicted: ",
-    "terminating": "is already terminating: ",
-}
-_SHOWN_REASONS = 10
 _CLONES = (
     "Clones have the same labels, permanent taints, resources, volume limits and devices. They start ready and "
     "uncordoned, with only static and DaemonSet pods."
 )
+_DRAIN = "The drain cordons the nodes, and then evicts the pods of each in turn. Bare pods and emptyDir data are lost."
+_AFTER_DRAIN = "Step or Run continues the drain, and ends the grace periods of Terminating pods."
 Rows = models.QuerySet[Node]
 
 
@@ -75,11 +56,11 @@ class NodeActions(ObjectAdmin):
     def drain(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         if not request.user.has_perm("scheduler.delete_pod"):
             raise Refused("Draining requires permission to delete pods.")
-        page = ActionPage(self, request, rows, drain_preview, f"Drain {count(len(rows), 'node')}")
+        page = ActionPage(self, request, rows, _preview_drain, f"Drain {count(len(rows), 'node')}")
         answer = page.answer(DrainForm)
         if answer is None:
             return page.shown(danger=True)
-        self._each(request, rows, "Started draining", partial(nodes_drain, requeues=False, forces=False, **answer))
+        self._each(request, rows, "Started draining", partial(_drain_nodes, **answer), _AFTER_DRAIN)
         return None
 
     @admin.action(description="Add a taint…", permissions=["change"])
@@ -140,14 +121,18 @@ class NodeActions(ObjectAdmin):
             return page.shown()
         return None
 
-    def _each(self, request: HttpRequest, rows: Rows, done: str, act: Callable[..., Committed]) -> None:
+    def _each(self, request: HttpRequest, rows: Rows, done: str, act: Callable[..., Committed], note: str = "") -> None:
+        """Call `act` on the nodes of each cluster, and show a message that ends with `note` if anything was written."""
         names: dict[int, list[str]] = {}
         for cluster_id, name in rows.order_by("cluster", "name").values_list("cluster", "name"):
             names.setdefault(cluster_id, []).append(name)
         for cluster_id, those in names.items():
             record_commit(request, cluster_id, act(cluster_id, those, actor_of(request)))
         many = sum(map(len, names.values()))
-        self.show_message(request, f"{done} {count(many, 'node')}." if many else f"{done} 0 nodes: no change needed.")
+        if has_written(request):
+            self.show_message(request, join_sentences(f"{done} {count(many, 'node')}.", note))
+        else:
+            self.show_message(request, f"{done} 0 nodes: no change needed.")
 
 
 def _add_taints(manifest: Manifest, taints: list[Manifest]) -> Manifest:
@@ -171,6 +156,10 @@ def _find_taint_override(nodes: list[Node], edit: Callable[[Manifest], Manifest]
 
 def _change_nodes(edit: Callable[[Manifest], Manifest], cluster_id: int, names: list[str], actor: str) -> Committed:
     return objects_change(cluster_id, [("Node", "", name) for name in names], edit, actor)
+
+
+def _drain_nodes(cluster_id: int, names: list[str], actor: str, *, ignore_budgets: bool) -> Committed:
+    return execute(cluster_id, build_drain_command(tuple(names), ignore_budgets=ignore_budgets), actor=actor)
 
 
 def _list_taints(manifest: Manifest) -> list[Manifest]:
@@ -206,77 +195,29 @@ def _preview_clones(rows: list[Node]) -> Preview:
     return chosen(rows, _CLONES)
 
 
-def drain_preview(rows: list[Node]) -> Preview:
-    """Return the what-if analysis's verdict on draining these nodes, and the outcome for each of their pods."""
-    previews = _preview_by_cluster(rows, partial(DrainNodes, grace_seconds=AT_ONCE_IF_READY, requeues=False))
-    listed = [_format_row(eviction, preview) for preview in previews.values() for eviction in preview.evictions]
-    sentences = [f"{count(len(rows), 'node')} will be cordoned.", *_describe_previews(rows, previews)]
-    return Preview(sentences, ("Pod", "Node", SENTENCE), listed, [*map(list_eviction_facts, previews.values())])
+def _preview_drain(rows: list[Node]) -> Preview:
+    forecast = preview_forecast(rows, forecast_drain)
+    return replace(chosen(rows, _DRAIN, *forecast.says), facts=forecast.facts)
 
 
-def describe_deletion(rows: list[Node]) -> list[str]:
-    """Return sentences with the what-if analysis's verdict on deleting these nodes and the outcome for their pods."""
-    return _describe_previews(rows, preview_deletion(rows))
-
-
-def preview_deletion(rows: list[Node]) -> dict[str, EvictionPreview]:
-    """Return the forecast of deleting these nodes, by the name of each cluster."""
-    return _preview_by_cluster(rows, partial(DeleteNodes, requeues=False))
-
-
-def _preview_by_cluster(
-    rows: list[Node], build_command: Callable[[tuple[str, ...]], DrainNodes | DeleteNodes]
-) -> dict[str, EvictionPreview]:
-    previews = {}
-    for cluster in Cluster.objects.filter(pk__in={node.cluster_id for node in rows}).order_by("name"):
+def preview_forecast(rows: list[Node], forecast: Callable[[Cluster, tuple[str, ...]], UnsavedForecast]) -> Preview:
+    """Return the `forecast` for these nodes in each of their clusters, as sentences and as facts."""
+    clusters = Cluster.objects.filter(pk__in={node.cluster_id for node in rows}).order_by("name")
+    sentences, facts = [], []
+    for cluster in clusters:
         names = tuple(sorted(node.name for node in rows if node.cluster_id == cluster.pk))
-        with read_shown_state(cluster.pk) as simulation:
-            previews[cluster.name] = preview_evictions(simulation, cluster.pk, build_command(names))
-    return previews
+        outcome, table = forecast(get_shown_cluster(cluster), names)
+        prefix = f"Cluster {cluster.name}. " if len(clusters) > 1 else ""
+        sentences += filter(None, [f"{prefix}Verdict: {outcome.verdict}. {outcome.heading}", outcome.details])
+        ranks = (
+            sorted((row.owner, row.rank, row.is_harmed) for row in table.rows if row.rank < Rank.MOVED) if table else []
+        )
+        facts.append([outcome.verdict, ranks, _list_pod_facts(cluster.pk, names)])
+    return Preview([strip_markup(sentence) for sentence in sentences], facts=facts)
 
 
-def _describe_previews(rows: list[Node], previews: dict[str, EvictionPreview]) -> list[str]:
-    sentences = []
-    for cluster, preview in previews.items():
-        prefix, reasons = f"Cluster {cluster}. " if len(previews) > 1 else "", preview.list_reasons()
-        sentences += [f"{prefix}Verdict: {preview.result.verdict}. {preview.result.summary}", *reasons[:_SHOWN_REASONS]]
-        if more := len(reasons[_SHOWN_REASONS:]):
-            sentences.append(f"And {count(more, 'more reason')}.")
-    effects = summarize_evictions([eviction for preview in previews.values() for eviction in preview.evictions])
-    return [*sentences, f"In the simulation: {effects}" if effects else no_pods(rows)]
-
-
-def _format_row(eviction: PodEviction, preview: EvictionPreview) -> tuple[str, str, str]:
-    if (landing := preview.landings.get(eviction.pod.key)) is None:
-        return format_eviction_row(eviction)
-    return eviction.pod.key, eviction.pod.node_name, _LANDINGS[landing.status] + (landing.message or landing.node)
-
-
-def no_pods(rows: list[Node]) -> str:
-    return f"No pods are on {'it' if len(rows) == 1 else 'them'}."
-
-
-def summarize_evictions(leaving: list[PodEviction]) -> str:
-    """Summarize evictions by outcome: `12 pods will be requeued. 29 DaemonSet pods will be deleted.`"""
-    sentences = []
-    for fate, outcome in FATES.items():
-        if nouns := Counter(_classify_pod(one) for one in leaving if one.fate == fate):
-            pods = " and ".join(count(number, noun) for noun, number in sorted(nouns.items()))
-            sentences.append(f"{pods} {outcome}.")
-    return " ".join(sentences)
-
-
-def _classify_pod(eviction: PodEviction) -> str:
-    if eviction.fate == "blocked":
-        return "budget-protected pod"
-    if eviction.fate not in ("lost", "stays"):
-        return "pod"
-    if is_static(eviction.pod):
-        return "static pod"
-    owner = get_controller(eviction.pod)
-    return f"{owner.kind if owner else 'unmanaged'} pod"
-
-
-def format_eviction_row(one: PodEviction) -> tuple[str, str, str]:
-    what = FATES[one.fate]
-    return one.pod.key, one.pod.node_name, f"{what}: {one.why}" if one.why else what
+def _list_pod_facts(cluster_id: int, names: tuple[str, ...]) -> list[tuple[str, bool]]:
+    """Return the key of each pod on the nodes, and whether it has emptyDir data."""
+    with read_shown_state(cluster_id) as state:
+        pods = (info.pod for name in names for info in state.cluster.pods_on(name))
+        return sorted((pod.key, bool(list_empty_dirs(pod))) for pod in pods)

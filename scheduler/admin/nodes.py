@@ -14,14 +14,15 @@ from django.utils.safestring import mark_safe
 
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, NodeLabelRows, QuantityRows, TaintRows
-from scheduler.admin.confirmations import list_eviction_facts, list_object_facts
+from scheduler.admin.confirmations import list_object_facts
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm, build_count_field
-from scheduler.admin.node_actions import NodeActions, describe_deletion, preview_deletion
+from scheduler.admin.node_actions import NodeActions, preview_forecast
 from scheduler.admin.node_taints import explain_taint_override
 from scheduler.admin.placement import fold_fields
+from scheduler.admin.preview import forecast_node_deletion
 from scheduler.admin.relation_links import Linker
 from scheduler.admin.rows import Rows
 from scheduler.engine.errors import Invalid
@@ -267,10 +268,10 @@ class NodeAdmin(NodeActions):
         yield "Pods", linker.link_pods(row, "list")
 
     def list_deletion_facts(self, request: HttpRequest, rows: list[Node]) -> list[object]:
-        return [list_object_facts(request, rows), *map(list_eviction_facts, preview_deletion(rows).values())]
+        return [list_object_facts(request, rows), *preview_forecast(rows, forecast_node_deletion).facts]
 
     def consequences(self, rows: list[Node]) -> list[str]:
-        return describe_deletion(rows)
+        return list(preview_forecast(rows, forecast_node_deletion).says)
 
 
 def share(text: str, part: int, whole: int) -> str:

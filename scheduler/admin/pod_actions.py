@@ -1,7 +1,7 @@
 """Bulk admin actions on pods: activate, requeue and clone."""
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from django.contrib import admin
@@ -17,7 +17,9 @@ from scheduler.admin.undoing import has_written, record_commit
 from scheduler.analysis.workloads import format_owner
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, list_some
-from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
+from scheduler.engine.objects import Pod as EnginePod
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion, never_stops
 from scheduler.models import Pod
 from scheduler.services.resources.pods import pods_activate, pods_clone, pods_requeue
 
@@ -71,7 +73,7 @@ class PodActions(ObjectAdmin):
 
 
 def _preview_requeue(pods: list[Pod]) -> Preview:
-    return listed(pods, describe_requeue(pods), *describe_forced_deletions(pods))
+    return listed(pods, describe_requeue(pods), *_describe_forced_deletions(pods))
 
 
 def _preview_clones(pods: list[Pod]) -> Preview:
@@ -90,17 +92,26 @@ def describe_requeue(pods: list[Pod]) -> str:
     return " ".join(sentences)
 
 
-def describe_forced_deletions(pods: list[Pod]) -> list[str]:
-    """Return a warning if deleting these pods passes over the kubelet of a node that is not ready."""
-    forced: list[str] = []
+def _describe_forced_deletions(pods: list[Pod]) -> list[str]:
+    """Return a warning if requeueing these pods passes over the kubelet of a node that is not ready."""
+    subject = _name_stranded_pods(pods, needs_forced_deletion)
+    return [f"This is a forced deletion: {subject}. {FORCED_DELETION_RISK}"] if subject else []
+
+
+def describe_stuck_deletions(pods: list[Pod]) -> list[str]:
+    """Return a warning if deleting these pods leaves some Terminating, because their nodes are not ready."""
+    subject = _name_stranded_pods(pods, never_stops)
+    return [f"{subject}, and will stay Terminating."] if subject else []
+
+
+def _name_stranded_pods(pods: list[Pod], matches: Callable[[SimulationState, EnginePod], bool]) -> str:
+    """Return a clause that says that the matching pods are on a node that is not ready, or "" if none matches."""
+    keys: list[str] = []
     for cluster_id in sorted({row.cluster_id for row in pods if row.node_name}):
         with read_shown_state(cluster_id) as state:
             found = (state.pod(row.key) for row in pods if row.cluster_id == cluster_id)
-            forced += [pod.key for pod in found if pod and needs_forced_deletion(state, pod)]
-    if not forced:
-        return []
-    subject = f"{list_some(forced)} {'are each' if forced[1:] else 'is'} on a node that is not ready"
-    return [f"This is a forced deletion: {subject}. {FORCED_DELETION_RISK}"]
+            keys += [pod.key for pod in found if pod and matches(state, pod)]
+    return f"{list_some(keys)} {'are each' if keys[1:] else 'is'} on a node that is not ready" if keys else ""
 
 
 def listed(pods: list[Pod], *says: str) -> Preview:

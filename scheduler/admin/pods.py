@@ -17,7 +17,7 @@ from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import build_count_field
 from scheduler.admin.past_tables import get_shown_cluster
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
-from scheduler.admin.pod_actions import PodActions, describe_forced_deletions, find_top_owners
+from scheduler.admin.pod_actions import PodActions, describe_stuck_deletions, find_top_owners
 from scheduler.admin.redirects import link
 from scheduler.admin.relation_filters import NodeFilter, WorkloadFilter, ZoneFilter
 from scheduler.admin.relation_links import Linker
@@ -150,7 +150,7 @@ class PodAdmin(PodActions):
         owned = sum(bool(pod.owner) for pod in rows)
         has, new = ("has", "a replacement") if owned == 1 else ("have", "replacements")
         message = f"{count(owned, 'pod')} {has} an owner: if controllers are enabled, they will create {new}."
-        return describe_forced_deletions(rows) + ([message] if owned else [])
+        return describe_stuck_deletions(rows) + ([message] if owned else [])
 
     def links(self, obj: Pod) -> list[tuple[str, str]]:
         """Return (label, URL) pairs for the pod's explanation, its last scheduling cycle and the cluster's board."""

@@ -1,9 +1,9 @@
-"""Forecasts an unsaved change to a workload, as a saved one is."""
+"""Forecasts an unsaved change, as a saved one is."""
 
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from scheduler import store
 from scheduler.engine.errors import PodiumError, Refused
@@ -15,17 +15,33 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.writes import Verb, identify_write, write_manifests
 from scheduler.models import Cluster
+from scheduler.selectors.past import is_past
 from scheduler.services.accounts.withholding import WITHHELD_OUTCOME, outcome_reads_values
+from scheduler.services.resources.objects import delete_objects
+from scheduler.services.trials.drains import build_drain_command
 from scheduler.services.trials.forecasts import load_unsimulated
 from scheduler.services.writing.projection.tables import load_manifest
 from scheduler.services.writing.remaining_steps import load_snapshot_facts
 from scheduler.services.writing.settling import MAX_STEPS
+from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import are_values_hidden, reveal_values
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
+from scheduler.what_if.forecast.table import Table, get_table
 from scheduler.what_if.forecast.wording import describe_forecast
 
 _MAX_SECONDS = 5.0
+_Change = Callable[[Simulation], Sequence[Event]]
+
+
+class UnsavedForecast(NamedTuple):
+    """`table` is None if the forecast has no result to show, and then the `outcome` says why."""
+
+    outcome: EditOutcome
+    table: Table | None = None
+
+
+_node_forecasts: LRUCache[tuple[object, ...], UnsavedForecast] = LRUCache(8)
 
 
 def preview_update(
@@ -39,17 +55,48 @@ def preview_update(
 
     With `past`, a view of the cluster at an earlier event, the change is made there.
     """
+
+    def update(trial: Simulation) -> Sequence[Event]:
+        with trial.use_manifests(lambda key: old if key == identify_write(old) else load_manifest(cluster_id, key)):
+            return write_manifests(trial, [*prerequisites, manifest], Verb.EDIT)
+
     try:
-        outcome = _simulate_update(cluster_id, old, manifest, prerequisites, past)
+        outcome = _forecast_change(cluster_id, update, past).outcome
     except PodiumError as error:
         return {"text": "No forecast.", "note": str(error), "is_warning": False}
     text, note = (strip_markup(part) for part in (f"If saved: {outcome.heading}", outcome.details))
     return {"text": text, "note": note, "is_warning": outcome.verdict != "ok"}
 
 
-def _simulate_update(
-    cluster_id: int, old: Manifest, manifest: Manifest, prerequisites: Sequence[Manifest], past: Cluster | None
-) -> EditOutcome:
+def forecast_drain(cluster: Cluster, names: tuple[str, ...]) -> UnsavedForecast:
+    """Return the forecast of the Drain button for these nodes, at the cluster's event. Do not modify it."""
+    return _forecast_nodes(cluster, names, lambda trial: trial.handle(build_drain_command(names)), is_drain=True)
+
+
+def forecast_node_deletion(cluster: Cluster, names: tuple[str, ...]) -> UnsavedForecast:
+    """Return the forecast of deleting these nodes, at the cluster's event. Do not modify it."""
+    delete = partial(delete_objects, keys=[("Node", "", name) for name in names])
+    return _forecast_nodes(cluster, names, delete, is_drain=False)
+
+
+def _forecast_nodes(cluster: Cluster, names: tuple[str, ...], change: _Change, *, is_drain: bool) -> UnsavedForecast:
+    """Do `_forecast_change`, cached. A failure is an unknown outcome, and is not cached: the machine may be busy."""
+    head_seq = vars(cluster)["head_seq"] if is_past(cluster) else cluster.seq
+    past = cluster if cluster.seq < head_seq else None
+    key = store.get_identity(cluster.pk), cluster.seq, head_seq, names, is_drain
+    try:
+        return _node_forecasts.get_or_create(key, lambda: _forecast_change(cluster.pk, change, past, is_drain=is_drain))
+    except PodiumError as error:
+        return UnsavedForecast(EditOutcome("unknown", "No forecast.", str(error)))
+
+
+def _forecast_change(
+    cluster_id: int, change: _Change, past: Cluster | None, *, is_drain: bool = False
+) -> UnsavedForecast:
+    """Make the change on a copy of the latest or the `past` state, and forecast it as the current request may see it.
+
+    Raises what `change` raises, and `Refused` after `_MAX_SECONDS`.
+    """
     deadline = time.monotonic() + _MAX_SECONDS
 
     def check_time(stage: str, done: int, total: int) -> None:
@@ -60,15 +107,13 @@ def _simulate_update(
     unsimulated = load_unsimulated(cluster_id, check_time)
     with reveal_values(), store.reading(cluster_id, past.seq if past else None) as stored:
         simulation = _fork_after_reset(stored, past) if past else stored
-        trial = fork_for_run(simulation)
-        with trial.use_manifests(lambda key: old if key == identify_write(old) else load_manifest(cluster_id, key)):
-            events = write_manifests(trial, [*prerequisites, manifest], Verb.EDIT)
-        planned = PlannedEdit(simulation, events, partial(load_snapshot_facts, cluster_id), unsimulated, events)
+        events = change(fork_for_run(simulation))
+        load_facts = partial(load_snapshot_facts, cluster_id)
+        planned = PlannedEdit(simulation, events, load_facts, unsimulated, events, events if is_drain else ())
         runs = forecast_edit(planned, MAX_STEPS, check_time)
-        outcome = describe_forecast(runs)
         if is_screened and outcome_reads_values(Masker().mask_state(runs.edited.after)):
-            return WITHHELD_OUTCOME
-    return outcome
+            return UnsavedForecast(WITHHELD_OUTCOME)
+        return UnsavedForecast(describe_forecast(runs), get_table(runs) if runs.has_outcome else None)
 
 
 def _fork_after_reset(earlier: Simulation, past: Cluster) -> Simulation:

@@ -5,14 +5,19 @@ from dataclasses import dataclass
 from typing import Literal
 
 from dashboard.workloads.presenters.replicas import ReplicaBar, find_floor
+from scheduler.admin.preview import UnsavedForecast
 from scheduler.analysis.availability import Availability, Loss
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count, join_sentences
-from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.objects import Pod
+from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs, plan_drain
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import never_stops
 from scheduler.engine.volumes.zones import ZONE
-from scheduler.what_if.preview import EvictionPreview
+from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.differences import Fate
+from scheduler.what_if.forecast.table import Rank, Row, Table
 
 Tone = Literal["ok", "warn", "no", "line"]
 _ICONS = {"ok": "tick", "warn": "warn", "no": "cross", "line": "info"}
@@ -77,54 +82,67 @@ def choose_drained_node(workload: WorkloadSummary) -> str:
     return min(nodes, key=lambda name: (-nodes[name], name), default="")
 
 
-def describe_drain(state: SimulationState, workload: WorkloadSummary, node: str, preview: EvictionPreview) -> Check:
-    tone, title, text = _judge_drain(workload, node, preview)
-    api = EvictionApi(state)  # the simulation first lets missing replicas start, which a budget may be waiting for
-    if tone in ("ok", "warn") and any(api.check(pod) for pod in workload.pods if pod.node_name == node):
+def describe_drain(state: SimulationState, workload: WorkloadSummary, node: str, forecast: UnsavedForecast) -> Check:
+    """Return the check of a drain of `node`, from the workload's row in its forecast."""
+    pods = [pod for pod in workload.pods if pod.node_name == node]
+    tone, title, text = _judge_drain(state, workload, pods, forecast)
+    api = EvictionApi(state)  # the run also starts missing replicas, which a budget may be waiting for
+    if tone in ("ok", "warn") and any(map(api.check, pods)):
         tone, text = "warn", join_sentences(text, "Its budget refuses the eviction until more replicas are ready.")
     return Check(tone, title, text, "drain", node)
 
 
-def _judge_drain(workload: WorkloadSummary, node: str, preview: EvictionPreview) -> tuple[Tone, str, str]:
-    keys = {pod.key for pod in workload.pods}
-    evictions = [eviction for eviction in preview.evictions if eviction.pod.key in keys]
-    if evictions and all(eviction.fate == "stays" for eviction in evictions):
-        return "line", "A drain skips it", f"Its pod on `{node}` is {evictions[0].why}."
-    if preview.why_not or not evictions:
-        return "line", "The drain was not simulated", preview.why_not or f"No pod of it is on `{node}`."
-    if blocked := [eviction for eviction in evictions if eviction.fate == "blocked"]:
-        return "no", "It blocks a drain", f"{count(len(blocked), 'pod')} cannot leave `{node}`: {blocked[0].why}."
-    if stuck := [eviction for eviction in evictions if eviction.fate == "terminating"]:
-        text = f"{count(len(stuck), 'pod')} would stay Terminating, because `{node}` is not ready."
-        return "warn", "The drain does not finish", text
-    landings = [preview.landings[eviction.pod.key] for eviction in evictions if eviction.pod.key in preview.landings]
-    outcomes: tuple[tuple[str, Tone, str], ...] = (
-        ("pending", "no", "A drain leaves pods Pending"),
-        ("fails", "no", "Drained pods do not run again"),
-        ("stuck", "warn", "The drain does not finish"),
-        ("unknown", "line", "The outcome of a drain is unknown"),
-    )
-    for status, tone, title in outcomes:
-        if found := [landing for landing in landings if landing.status == status]:
-            return (
-                tone,
-                title,
-                f"That holds for {len(found):,} of {count(len(evictions), 'pod')} on `{node}`. {found[0].message}",
-            )
-    moved = sum(landing.status == "rescheduled" for landing in landings)
-    text = f"{moved:,} of {count(len(evictions), 'pod')} on `{node}` {'is' if moved == 1 else 'are'} rescheduled."
-    caveats = []
-    if workload.ready <= len(evictions):
-        caveats.append("It may have no ready pod meanwhile.")
-    if {launch.node for launch in preview.result.launches} & {landing.node for landing in landings}:
-        caveats.append("That needs a new node, which an autoscaler is assumed to deliver.")
-    if keys.intersection(preview.others):
-        caveats.append("Other evicted pods preempt some of its own.")
-    if any(eviction.loses_local_data for eviction in evictions):
-        caveats.append("Their emptyDir data is lost.")
-    if preview.result.verdict != "ok":
-        caveats.append(
-            f"The drain as a whole {'fails' if preview.result.verdict == 'fails' else 'has an unknown outcome'}."
+def _judge_drain(
+    state: SimulationState, workload: WorkloadSummary, pods: list[Pod], forecast: UnsavedForecast
+) -> tuple[Tone, str, str]:
+    """Return the tone, the title and the text for the workload's `pods`, which are those on the drained node."""
+    node, (outcome, table) = pods[0].node_name, forecast
+    skipped = {plan.pod.key: plan.why for plan in plan_drain(state, node, ignore_budgets=True) if plan.fate == "stays"}
+    if all(pod.key in skipped for pod in pods):
+        return "line", "A drain skips it", f"Its pod on `{node}` is {skipped[pods[0].key]}."
+    if table is None:
+        return "line", "The drain was not simulated", outcome.text
+    row = next((row for row in table.rows if row.owner == workload.key), None)
+    if row is None:
+        return (
+            "line",
+            "The drain changes nothing for it",
+            f"Run ends alike for it, with or without a drain of `{node}`.",
         )
-    tone = "warn" if caveats or moved < len(evictions) else "ok"
-    return tone, "Drained pods are rescheduled", join_sentences(text, *caveats)
+    if row.rank is Rank.BLOCKED:
+        if outcome.has_stuck_drain and (stuck := sum(never_stops(state, pod) for pod in pods)):
+            text = f"{count(stuck, 'pod')} would stay Terminating, because `{node}` is not ready."
+            return "warn", "The drain does not finish", text
+        return "no", "It blocks a drain", row.reason
+    if row.is_doubted:
+        return "line", "The outcome of a drain is unknown", row.reason
+    if row.is_harmed and row.pending:
+        text = f"After a drain of `{node}`, {count(row.pending, 'pod')} would stay Pending."
+        return "no", "A drain leaves pods Pending", join_sentences(text, row.reason)
+    if row.is_harmed:
+        text = f"It has {count(len(pods), 'pod')} on `{node}`."
+        return "no", "Drained pods do not run again", join_sentences(text, row.reason)
+    evicted = sum(effect.pods for effect in row.effects if effect.fate is Fate.EVICTED)
+    moved = min(evicted or len(pods), len(pods))
+    text = f"{moved:,} of {count(len(pods), 'pod')} on `{node}` {'is' if moved == 1 else 'are'} rescheduled."
+    caveats = _list_drain_caveats(row, pods, outcome, table)
+    return (
+        "warn" if caveats or moved < len(pods) else "ok",
+        "Drained pods are rescheduled",
+        join_sentences(text, *caveats),
+    )
+
+
+def _list_drain_caveats(row: Row, pods: list[Pod], outcome: EditOutcome, table: Table) -> list[str]:
+    caveats = []
+    if row.is_interrupted:
+        caveats.append("It has no ready pod meanwhile.")
+    if any(gained > 0 and not table.ends[name].without for name, gained in row.moves):
+        caveats.append("That needs a new node, which an autoscaler is assumed to deliver.")
+    if row.preemptions:
+        caveats.append("Other evicted pods preempt some of its own.")
+    if any(map(list_empty_dirs, pods)):
+        caveats.append("Their emptyDir data is lost.")
+    if outcome.verdict != "ok":
+        caveats.append(f"The drain as a whole {'fails' if outcome.verdict == 'fails' else 'has an unknown outcome'}.")
+    return caveats

@@ -17,13 +17,12 @@ from dashboard.workloads.presenters.replicas import build_marked_bar
 from dashboard.workloads.presenters.room import describe_room
 from dashboard.workloads.presenters.scaling import Scaling
 from scheduler import store
+from scheduler.admin.preview import forecast_drain
 from scheduler.analysis.availability import assess_availability
 from scheduler.analysis.more_replicas import has_replicas
 from scheduler.analysis.placement.summaries import REPLAY_CAVEAT
 from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.analysis.workloads import WorkloadSummary, find_object, find_top_owner
-from scheduler.engine.commands import OWN_GRACE_PERIOD as AT_ONCE_IF_READY
-from scheduler.engine.commands import DrainNodes
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER
@@ -32,7 +31,6 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.models import Cluster
 from scheduler.selectors.edit_warnings import load_workload_warnings
 from scheduler.selectors.edits import list_simulated_pods
-from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
 from scheduler.selectors.placement_record import load_placement_records
@@ -128,8 +126,7 @@ def show_eviction(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
     node = survival.choose_drained_node(workload)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         if simulation.cluster.get("Node", "", node):
-            preview = preview_evictions(simulation, cluster.pk, DrainNodes((node,), grace_seconds=AT_ONCE_IF_READY))
-            check = survival.describe_drain(simulation, workload, node, preview)
+            check = survival.describe_drain(simulation, workload, node, forecast_drain(cluster, (node,)))
         else:
             check = survival.Check("line", "The drain was not simulated", "The node of its pods is not in the input.")
     return show(request, "workloads/eviction.html", "workloads", cluster, workload=workload, check=check)
