@@ -6,7 +6,7 @@ from functools import cache, partial
 
 from msgspec.structs import replace
 
-from scheduler.analysis.settling import Ending, follows_change, wait_until_settled
+from scheduler.analysis.settling import Ending, Timer, follows_change, wait_until_settled
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import ActivatePods, Command
 from scheduler.engine.cycle.decision import Decision
@@ -122,11 +122,12 @@ class SettlingRun(DryRun):
         super().__init__(simulation, autoscalers=autoscalers)
         self.max_steps, self._steps_taken, self._stop = max_steps, 0, stop
         self.hopeless: Collection[str] = ()
+        self.is_watched: Callable[[Timer], bool] = follows_change
         self.is_out_of_time = False  # it was cut short by a wait beyond the horizon, and not by its budget
 
     def settle(self) -> None:
         """Run to the end, then retry unschedulable pods, until a retry changes nothing."""
-        ending, retried = Ending(self.after, follows_change), None
+        ending, retried = Ending(self.after, self.is_watched), None
         while not self.is_exhausted:
             self._drive(ending.find_next_us)
             changes = len(self.created), len(self.deleted), len(self.bound)

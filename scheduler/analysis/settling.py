@@ -47,7 +47,7 @@ from scheduler.engine.state.work import AUTOSCALER, AUTOSCALING_KINDS
 from scheduler.engine.values.endings import DURATION_ANNOTATION
 
 MAX_WAIT_SECONDS = 30 * 86_400
-"""A longer toleration counts as indefinite, and a longer wait for a controller cuts the run short."""
+"""A longer toleration counts as indefinite, and a longer wait for a controller or a stop cuts the run short."""
 ROLLOUT_US = 1800 * SECOND_US
 """For how long an adaptive UnitedDeployment may move Pending replicas in vain, or two rounds if that is longer."""
 _MAX_ROLLOUTS = 3
@@ -176,7 +176,7 @@ class Ending:
         for timer in self.iterate_timers(state):
             if timer.repeats:
                 continue
-            if timer.action == "reconcile" and timer.due_us > horizon_us:
+            if timer.action in ("reconcile", "stop") and timer.due_us > horizon_us:
                 self.is_out_of_time = True
                 continue
             next_us = self._find_end_of_long_wait(state, timer) or state.next_timer_us

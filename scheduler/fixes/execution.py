@@ -32,12 +32,13 @@ from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.objects import Node, ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import merge_patch, reset_pod
-from scheduler.engine.objects.pods import is_static
+from scheduler.engine.objects.pods import is_static, is_stopping
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.termination import track_stop
 from scheduler.engine.workloads.daemon_template import get_target_node
 from scheduler.fixes.edits import build_commands, build_recreation
 from scheduler.fixes.plan import Plan, Recreate, Resize, Retry, Step, Wait, find_workload
@@ -204,6 +205,8 @@ class _Execution:
         found = self.state.cluster.get(*key)
         if isinstance(found, Pod) and found.node_name and (workload := find_workload(self.state, found)):
             self.shrunk.setdefault(workload, {pod.key for pod in summarize_workload(self.state, workload).pending})
+        if isinstance(found, Pod) and is_stopping(found):
+            track_stop(self.state, found)  # a trial has dropped its timer
         if found is not None:
             self.handle(DeleteObject(*key))
             self._deleted.append(key)

@@ -10,7 +10,7 @@ import msgspec
 
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.dry_run import DryRun
-from scheduler.analysis.settling import Ending, follows_change
+from scheduler.analysis.settling import Ending, Timer, follows_change
 from scheduler.analysis.subsets import find_composite, omit_stuck_subsets, split_by_subset
 from scheduler.analysis.withdrawn_pods import is_withdrawn, list_withdrawn_pods
 from scheduler.analysis.workload_changes import list_waiting
@@ -464,7 +464,7 @@ class _RolloutTrial(_Trial):
         self.others = others
         self.skipped = 0
         self.composite = find_composite(run.before, workload)
-        self.ending = Ending(self.state, lambda timer: follows_change(timer) and self._is_watched(timer.key))
+        self.ending = Ending(self.state, self._is_awaited)
         self.patience_us = run.before.now_us + RECONCILE_WAIT_US
         if workload and self.composite and self.composite.owner.adaptive:
             self.patience_us += self.composite.owner.unschedulable_seconds * SECOND_US
@@ -480,7 +480,9 @@ class _RolloutTrial(_Trial):
         run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
         # Neither every deletion nor a cluster's first node wakes a pod, but the periodic retry does.
         if (run.deleted or not len(run.before.cluster.tree)) and not run.is_exhausted:
-            run.apply([ActivatePods(tuple(pod.key for pod in self._summarize().pending if state.queued(pod.key)))])
+            changed = (summarize_workload(state, key) for key in sorted(self.watched) if key[0] in MANAGED)
+            keys = dict.fromkeys(pod.key for summary in (self._summarize(), *changed) for pod in summary.pending)
+            run.apply([ActivatePods(tuple(filter(state.queued, keys)))])
             run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
         whole = self._summarize()
         summary = self._omit_other_subsets(whole)
@@ -549,6 +551,10 @@ class _RolloutTrial(_Trial):
         if self.workload:
             return summarize_workload(self.state, self.workload)
         return WorkloadSummary(pod_key(self.pod), pods=list(filter(None, [self.state.pod(self.key)])), desired=1)
+
+    def _is_awaited(self, timer: Timer) -> bool:
+        """Any pod that stops may free the room that the workload needs."""
+        return (timer.action == "stop" and not timer.repeats) or (follows_change(timer) and self._is_watched(timer.key))
 
     def _is_watched(self, key: ObjectKey) -> bool:
         return find_top_owner(self.state, key) in self.watched

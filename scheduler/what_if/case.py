@@ -125,7 +125,8 @@ def _build_configuration(state: Simulation, question: Question, step: Step) -> I
     asked, settings = msgspec.convert(step.body["settings"], Settings), state.settings
     configuration = state.configuration
     if question.kind == "outage":
-        settings = settings.default_grace_periods(False)  # without that, no controller notices a lost node
+        if not settings.has_node_lifecycle:  # no controller would notice a lost node
+            settings = msgspec.structs.replace(settings, grace_periods=False)
         known = settings.get_autoscaling().unavailable
         if lost := set(asked.get_autoscaling().unavailable) - set(known):
             settings = settings.change_autoscaling(unavailable=(*known, *sorted(lost)))

@@ -49,7 +49,7 @@ def prepare_loss(run: Run, refused: Mapping[str, Failure | str]) -> None:
     """Let the node controllers notice a loss, and mark the pods that admission keeps from eviction."""
     state = run.after
     if not state.settings.has_node_lifecycle:
-        run.configure(state.settings.default_grace_periods(False))
+        run.configure(msgspec.structs.replace(state.settings, grace_periods=False))
     for key, reason in refused.items():
         notes = (
             {DELETION_REFUSED: reason}

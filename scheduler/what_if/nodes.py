@@ -62,7 +62,7 @@ def add_nodes(run: Run, machines: Iterable[Sequence[Manifest]]) -> list[str]:
         for manifest in (with_cordon(node, True), *others):
             run.add(manifest["kind"], manifest)
     if names:
-        run.settle()
+        run.settle_present_nodes()
     for name in names:
         set_cordon(run, name, False)
     return names

@@ -13,7 +13,7 @@ from scheduler.analysis.autoscaling.review import Launch
 from scheduler.analysis.caveats import Caveat, Mention, Parts, format_title
 from scheduler.analysis.coverage import find_unchecked_uses
 from scheduler.analysis.dry_run import SettlingRun
-from scheduler.analysis.settling import Failures
+from scheduler.analysis.settling import Failures, follows_change
 from scheduler.analysis.stepping import ControllerStarter, LoadFacts
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.admission.admission import assign_identity
@@ -62,6 +62,7 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.draining import list_drained_pods
 from scheduler.engine.state.drains import POLL_US
 from scheduler.engine.state.finalizers import list_foreign_finalizers
+from scheduler.engine.state.nodes import list_orphaned_pods
 from scheduler.engine.state.operator_pods import SWITCHOVER
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
@@ -184,7 +185,7 @@ class Run(SettlingRun):
         self._pinned: list[str] = []
         self.switchovers: list[str] = []
         self.drain_waits: list[tuple[int, int]] = []
-        self._evicted_us = simulation.now_us
+        self._evicted_us: int | None = None
         self._terminating: list[ObjectKey] = []
         self.assumptions = assumptions
         self._failures, self._starter = Failures(), load_facts and ControllerStarter(load_facts)
@@ -309,6 +310,13 @@ class Run(SettlingRun):
         self.steps.append(Step(self.after.now_us, "settle"))
         self._settle()
 
+    def settle_present_nodes(self) -> None:
+        """Settle, but do not wait until the pods of deleted nodes are collected."""
+        orphans = {("Pod", *key.split("/")) for key in list_orphaned_pods(self.after)}
+        self.is_watched = lambda timer: follows_change(timer) and timer.key not in orphans
+        self.settle()
+        self.is_watched = follows_change
+
     def await_drains(self, names: Sequence[str], max_requeues: float = inf) -> None:
         """Run until the drains of these nodes have ended, or nothing changes.
 
@@ -330,7 +338,12 @@ class Run(SettlingRun):
         if not drains.turns:
             self._settle_until(lambda: not any(name in drains.blocked for name in names))
             self._settle_until(lambda: not any(_has_stopping_pod(state, name) for name in reversed(names)))
-        self.drain_waits.append((self._evicted_us, state.now_us + POLL_US))
+        self._end_drain_wait(state.now_us + POLL_US)
+
+    def _end_drain_wait(self, at_us: int) -> None:
+        if self._evicted_us is not None:
+            self.drain_waits.append((self._evicted_us, at_us))
+        self._evicted_us = None
 
     def _settle_until(self, has_arrived: Callable[[], bool]) -> None:
         if not has_arrived():
@@ -476,7 +489,7 @@ class Run(SettlingRun):
                 case ObjectPatched() if termination := read_termination(payload.patch):
                     self._note_terminating(payload, event, *termination)
                 case DrainContinued():
-                    self.drain_waits.append((self._evicted_us, event.at_us))
+                    self._end_drain_wait(event.at_us)
                 case EventRecorded() if payload.reason == SWITCHOVER:
                     self.switchovers.append(payload.message)
                 case ObjectDeleted(object_kind="Node"):

@@ -186,7 +186,7 @@ def describe_wait(state, name="default/web"):
 
 def test_a_simulated_queue_shows_a_backoff_without_a_doubt():
     state = park_pod()
-    state.handle(DeleteObject("Pod", "default", "holder"))
+    state.handle(DeleteObject("Pod", "default", "holder", grace_seconds=0))
     assert describe_wait(state).startswith("It can get a node now, and waits for its backoff, at most ")
 
 
@@ -217,7 +217,7 @@ def test_a_simulated_job_that_lost_a_pod_names_its_backoff_only_while_it_heeds_o
         return [(finding.status.value, finding.symptoms[0].cause.text) for finding in findings]
 
     list(play())
-    state.handle(DeleteObject("Pod", "default", next(iter(state.pods.values())).name))
+    state.handle(DeleteObject("Pod", "default", next(iter(state.pods.values())).name, grace_seconds=0))
     causes = list_causes()
     backoff = "waiting", "Job `default/report` has lost a pod, and creates no other for 10s."
     assert (backoff in causes) == has_grace_periods

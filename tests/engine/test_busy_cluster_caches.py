@@ -105,7 +105,7 @@ def change_cluster(state, draw):
         lambda: write(state, "LimitRange", name, spec={"limits": limits}),
         lambda: write(state, "PriorityClass", "usual", **priority),
         lambda: delete(state, draw, draw.choice(["PodDisruptionBudget", "ReplicaSet"])),
-        lambda: state.handle(DrainNodes((choose(state, draw, "Node").name,))),
+        lambda: state.handle(DrainNodes((choose(state, draw, "Node").name,), force=True, delete_emptydir_data=True)),
         lambda: state.handle(DeleteObject("Node", "", choose(state, draw, "Node").name)),
         lambda: add_node(state, draw),
     ]

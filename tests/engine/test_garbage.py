@@ -176,7 +176,7 @@ def test_a_drain_does_not_bring_back_the_pods_of_an_evicted_pod(is_on, seconds, 
     pods = [cases.DRIVER, build.pod("worker", "n0", owner=("v1", "Pod", "driver"))]
     for pod in pods if is_first else reversed(pods):
         world.add("Pod", pod)
-    world.do(DrainNodes(("n0",), grace_seconds=seconds))
+    world.do(DrainNodes(("n0",), grace_seconds=seconds, force=True))
     world.run(100)
     switch(world, on=True)
     assert world.names() == []
@@ -203,7 +203,8 @@ def test_pods_that_own_each_other_survive_every_way_to_lose_one(seed):
     world.run(chance.choice([0, 10]))
     out_of_service = {"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"}
     patch_node(world, "n0", spec={"taints": chance.choice([[], [REPAIR], [out_of_service]])})
-    world.do(chance.choice([DrainNodes(("n1",)), DeleteObject("Node", "", "n1"), DrainNodes(("n1",), grace_seconds=5)]))
+    drain = DrainNodes(("n1",), grace_seconds=chance.choice([0, 5]), force=True)
+    world.do(chance.choice([drain, drain, DeleteObject("Node", "", "n1")]))
     world.run(400)
     owners = {owner.name for pod in world.pods for owner in pod.metadata.owner_references or ()}
     assert owners <= set(world.names())

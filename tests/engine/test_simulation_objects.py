@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.engine.commands import ActivatePods, AddObject, ChangeProfile
+from scheduler.engine.commands import ActivatePods, AddObject, ChangeProfile, DeleteObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.framework import SUCCESS, unschedulable
 from tests.engine.scenario import Scenario, a_node, a_pod, kinds, with_metadata
@@ -163,7 +163,7 @@ def test_a_finished_pod_gives_its_resources_back(scenario):
 
 def test_a_node_can_go_with_its_pods_still_there(scenario):
     scenario.add(a_pod("web", nodeName="n1"))
-    scenario.delete("Node", "n1")
+    scenario.do(DeleteObject("Node", "", "n1", is_requeued=True))
     assert scenario.node_of("web") == "n1"
     scenario.add(a_node("n1", cpu="2"))
     scenario.add(a_pod("big", cpu="2"))

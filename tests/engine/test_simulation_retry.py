@@ -16,7 +16,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.vectors import Vector, load
 
 START_US = 1_735_689_600_000_000
-SETTINGS = Settings(backoff_flush_us=0, leftover_flush_us=0, fulfilled_nominations_wake=False)
+SETTINGS = Settings(backoff_flush_us=0, leftover_flush_us=0, fulfilled_nominations_wake=False, grace_periods=None)
 RETRIES = [pytest.param(one, id=one.name) for one in load("sequence") if one.name.startswith("retry")]
 
 

@@ -64,7 +64,7 @@ def test_a_preemptor_waits_for_its_victim_and_preempts_no_other(settings):
     world.add("Pod", a_pod("small", node="n0", cpu="100m"))
     world.add("Pod", a_pod("high", cpu="3", priority=9))
     world.run(5)
-    world.delete("Pod", "small")
+    world.do(DeleteObject("Pod", "default", "small", grace_seconds=0))
     world.run(24)
     state = world.simulation
     (victim,) = list_awaited_pods(state, state.pods["default/high"])
@@ -195,7 +195,7 @@ def test_a_drained_pod_without_a_simulated_controller_comes_back_once_it_has_sto
     world = World(2, grace_periods=True, controllers=False)
     owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}
     world.add("Pod", merge_patch(a_pod("p", node="n0"), {"metadata": {"ownerReferences": [owner]}}))
-    world.do(DrainNodes(("n0",), grace_seconds=OWN_GRACE_PERIOD))
+    world.do(DrainNodes(("n0",)))
     assert count_pods(world) == (0, 1)
     world.run(31)
     assert [(pod.node_name, pod.is_terminating, pod.annotations) for pod in world.pods] == [("n1", False, {})]
@@ -270,7 +270,7 @@ def test_pods_are_not_ready_while_their_node_is_not():
     "release",
     [
         lambda world: set_condition(world, "n0", "True"),
-        lambda world: world.do(DeleteObject("Node", "", "n0")),
+        lambda world: (world.delete("Node", "n0"), world.run(50)),
         lambda world: patch_node(
             world, "n0", spec={"taints": [{**REPAIR, "key": "node.kubernetes.io/out-of-service"}]}
         ),
@@ -304,7 +304,7 @@ def test_a_random_run_replays_from_its_log_and_goes_on_alike_from_a_checkpoint(s
             case 2:
                 world.add("Pod", a_pod(f"high-{number}", cpu="3", priority=number))
             case 3:
-                world.do(DrainNodes((node,), grace_seconds=chance.choice([0, OWN_GRACE_PERIOD])))
+                world.do(DrainNodes((node,), grace_seconds=chance.choice([0, OWN_GRACE_PERIOD]), force=True))
             case 4 if world.pods:
                 delete(world, chance.choice(world.names()))
             case _ if world.simulation.cluster.get(kind, "default", kind.lower()):
@@ -327,7 +327,7 @@ def test_a_drain_gives_up_on_a_pod_with_two_budgets_and_retries_the_others():
         world.add("Pod", manifests.pod(name, "n0", labels={"app": name}))
         world.add("PodDisruptionBudget", manifests.budget(name, minAvailable=1))
     world.add("PodDisruptionBudget", manifests.budget("twice", "second", minAvailable=0))
-    world.do(DrainNodes(("n0",)))
+    world.do(DrainNodes(("n0",), force=True))
     for name in ("twice", "second", "once"):
         world.delete("PodDisruptionBudget", name)
         world.simulation = decode_checkpoint(world.checkpoint())
@@ -336,7 +336,7 @@ def test_a_drain_gives_up_on_a_pod_with_two_budgets_and_retries_the_others():
     assert describe_blocked_drains(world.simulation).startswith("The drain of n0 gave up")
     world.add("Pod", a_pod("later"))
     assert not len(world.simulation.node_timers.drains.retries)
-    world.do(DrainNodes(("n0",)))
+    world.do(DrainNodes(("n0",), force=True))
     assert (world.names(), describe_blocked_drains(world.simulation)) == (["later"], "")
     assert encode_checkpoint(world.folded()) == world.checkpoint()
 

@@ -59,7 +59,9 @@ def play_stored(run, folder):
     for step in run["steps"]:
         if step["action"] == "drain":
             _run_until(cluster, step["at"], steps, folder)
-            services.nodes_drain(cluster.pk, [step["object"]["metadata"]["name"]])
+            services.nodes_drain(
+                cluster.pk, [step["object"]["metadata"]["name"]], force=True, delete_emptydir_data=True
+            )
             steps = []
         else:
             steps.append(step)

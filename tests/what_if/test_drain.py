@@ -153,7 +153,7 @@ def test_a_bare_pod_is_counted_apart_from_the_workloads():
 
 
 @pytest.mark.parametrize(
-    ("grace_periods", "verdict", "stopping"), [(True, "ok", "take their whole"), (False, "fails", "stop at once")]
+    ("grace_periods", "verdict", "stopping"), [(True, "ok", "within their grace"), (False, "fails", "stop at once")]
 )
 def test_evicted_pods_hold_their_room_unless_grace_periods_are_off(grace_periods, verdict, stopping):
     operator = deployment("operator", 1, "250m", tolerations=[{"operator": "Exists"}])
@@ -223,9 +223,12 @@ def test_a_surge_upgrade_says_which_downtime_is_certain():
 
 
 @pytest.mark.parametrize(
-    ("seconds", "end"),
-    [(3600, "In simulation, where pods use their whole grace periods, that takes 60m."), (2**62, "moves 1 pod.")],
+    ("seconds", "verdict", "text"),
+    [
+        (3600, "ok", "In simulation, where pods use their whole grace periods, that takes 60m."),
+        (2**62, "unknown", "the stop of Pod default/web-0"),
+    ],
 )
-def test_a_long_grace_period_is_awaited_unless_it_is_endless(seconds, end):
+def test_a_long_grace_period_is_awaited_unless_it_is_endless(seconds, verdict, text):
     result = drain(*running(deployment("web", 2, terminationGracePeriodSeconds=seconds), "n1", "n2"))
-    assert (result.verdict, result.summary.endswith(end)) == ("ok", True)
+    assert (result.verdict, text in " ".join([result.summary, *result.unknowns])) == (verdict, True)

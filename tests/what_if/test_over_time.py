@@ -4,6 +4,7 @@ import json
 import random
 
 import pytest
+from msgspec.structs import replace
 
 from scheduler.conformance.cases import cases_of
 from scheduler.engine.config.policy import convert_policy
@@ -113,7 +114,7 @@ def test_a_profile_that_stalls_rollouts_fails_and_is_not_recommended():
 def test_an_old_pod_holds_its_room_for_its_grace_period(kind, grace_periods, delayed):
     replicas, cpu = (2, "1300m") if kind == "Deployment" else (1, "3")
     state = load([node("n"), workload(kind, "web", replicas, cpu)])
-    state.change_settings(state.settings.default_grace_periods(grace_periods))
+    state.change_settings(replace(state.settings, grace_periods=grace_periods))
     metrics = Analysis(state, Question("profile", restarts=1)).run(Task(("current",))).result.sides[0].metrics
     assert (metrics["pods_delayed"], metrics["pods_waiting"]) == ([delayed], [0])
 
@@ -187,7 +188,6 @@ def test_a_preset_keeps_what_it_does_not_set():
 @pytest.mark.parametrize(("kind", "restarts"), [("Deployment", 2), ("StatefulSet", 2), ("ReplicaSet", 1)])
 def test_try_ends_as_the_first_seed_does(kind, restarts):
     state = load([*zoned_nodes(2), workload(kind, "web", 3, "700m"), deployment("api", 3, "300m")])
-    state.change_settings(state.settings.default_grace_periods(True))
     state = play_run(state)
     question, task, first_cycle = Question("profile", restarts=restarts), Task(("bin-packing",)), state.last_cycle
     outcome = Analysis(state, question).run(task)

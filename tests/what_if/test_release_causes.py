@@ -86,10 +86,12 @@ def test_a_surge_that_preempts_is_named_and_can_be_turned_off(build, also):
     assert fix.works
 
 
-def test_no_surge_saves_a_bare_pod():
-    objects = [*FULL[:3], pod("x", "a"), pod("y", "b"), deployment("web", 2, **HIGH)]
-    result = ask(objects, "apply", [deployment("web", 2, image="app:2", **HIGH)], fixes=True)
-    assert (result.verdict, "maxSurge to 0" in result.fixes[0].title, result.fixes[0].works) == ("fails", True, True)
+@pytest.mark.parametrize(("seconds", "works"), [(0, True), (30, False)])
+def test_no_surge_saves_a_bare_pod_only_if_the_old_pod_goes_at_once(seconds, works):
+    spec = HIGH | {"terminationGracePeriodSeconds": seconds}
+    objects = [*FULL[:3], pod("x", "a"), pod("y", "b"), deployment("web", 2, **spec)]
+    result = ask(objects, "apply", [deployment("web", 2, image="app:2", **spec)], fixes=True)
+    assert (result.verdict, "maxSurge to 0" in result.fixes[0].title, result.fixes[0].works) == ("fails", True, works)
 
 
 def test_no_fix_takes_the_surging_workload_down_instead():

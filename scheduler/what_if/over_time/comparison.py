@@ -68,11 +68,11 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
     run.decide = decide
     if question.scenario:
         run.max_steps = question.max_steps or run.max_steps + _STEPS_PER_ARRIVAL * len(question.scenario.steps)
-        _configure(run, contender, cycle_us=0, grace_periods=baseline.source.settings.grace_periods)
+        _configure(run, contender, cycle_us=0)
         trial = play_scenario(baseline, run, question.scenario)
     else:
         run.max_steps = question.max_steps or run.max_steps * question.restarts
-        _configure(run, contender, grace_periods=baseline.source.settings.grace_periods)
+        _configure(run, contender)
         trial = play_restarts(baseline, run, question.restarts)
     if question.restarts and baseline.autoscalers and not (question.no_autoscaler or trial.is_exhausted):
         _consolidate(baseline, trial)

@@ -39,7 +39,7 @@ _LEAST_TRIED = 10
 def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: Collection[str] = ()) -> TaskResult:
     """Try the release once. `assumed` has the guesses that are taken to be right."""
     assert question.release is not None
-    run = baseline.start_run("Rolling out", seed)
+    run = baseline.start_run("Rolling out", seed, varies_stops=True)
     _await_backoffs(run)
     run.readiness = []
     assessment = Assessment(baseline, run, question.group_by)
