@@ -19,11 +19,11 @@ from scheduler.what_if.forecast.table import Rank, Row, Table
 from scheduler.what_if.result import WorkloadResult, list_harmed, merge_by_owner
 from scheduler.what_if.tense import Tense
 
-Fate = Literal["lacking", "pending", "other", "down", "short"]
-"""The first three are harmed; `other` has mixed causes, or lacks no replica. The last two are whole by the end."""
+Fate = Literal["lacking", "pending", "other", "down", "at risk", "short"]
+"""The first three are harmed; `other` has mixed causes, or lacks no replica. The others are whole by the end."""
 Moment = Literal["forecast", "running", "ended"]
 
-_RECOVERING: tuple[Fate, ...] = ("down", "short")
+_RECOVERING: tuple[Fate, ...] = ("down", "at risk", "short")
 _MAX_COLUMNS, _MAX_ROWS, _MAX_FOLDED, _MAX_SQUARES = 3, 7, 200, 8
 
 
@@ -74,8 +74,8 @@ def group_workloads(workloads: Sequence[WorkloadResult]) -> list[WorkloadGroup]:
             cases.append(_Case("pending" if row.pending else "lacking", member, explanation))
         elif row.kind == "Pod" or row.is_short or row.status not in ("recovers", "updated"):
             continue
-        elif row.down_seconds is not None and not row.may_stay_up and len(row.controllers) <= 1:
-            cases.append(_Case("down", member))
+        elif row.down_seconds is not None and len(row.controllers) <= 1:
+            cases.append(_Case("at risk" if row.may_stay_up else "down", member))
         elif row.status == "recovers" and row.after <= row.before:
             cases.append(_Case("short", member))
     return _group_cases(cases)
@@ -100,6 +100,8 @@ def _choose_fate(row: Row) -> Fate | None:
         return "pending" if row.pending else "lacking" if row.is_short else "other"
     if row.is_interrupted:
         return "down"
+    if row.is_at_risk:
+        return "at risk"
     return "short" if row.recovers and row.owner[0] != "Pod" else None
 
 
@@ -131,6 +133,8 @@ def _name_group(group: WorkloadGroup, moment: Moment, *, is_first: bool) -> str:
     number, members = len(group.members), group.members
     are_pods = all(member.key[0] == "Pod" for member in members)
     subject = count(number, "pod") if are_pods else count(number, "workload") if is_first else f"{number:,}"
+    if group.fate == "at risk":
+        return f"{subject} can be down until a new pod starts"
     tense = Tense.CONDITIONAL if moment != "ended" else Tense.PRESENT if group.is_harmed else Tense.PAST
     is_final = moment != "running"  # otherwise the members have their present counts
     has_one = is_final and all(member.pending == 1 for member in members)

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import chain
 from typing import NamedTuple
 
 from scheduler import store
@@ -31,7 +32,7 @@ from scheduler.what_if.forecast.differences import Differences, Fate
 from scheduler.what_if.forecast.headlines import group_rows
 from scheduler.what_if.forecast.lives import PodLives
 from scheduler.what_if.forecast.table import Row, Table, TableBuilder
-from scheduler.what_if.unchecked import judge_edited
+from scheduler.what_if.unchecked import judge_edited, judge_finalizers
 
 
 class CommandResult(NamedTuple):
@@ -92,10 +93,11 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
         groups,
     )
     cycles = (event.happening for event in events if isinstance(event.happening, CycleFinished))
+    unsimulated = chain(judge_finalizers(before, after, written), judge_edited(before, after, written))
     return CommandResult(
         table,
         cause=_explain_harm(after, next(iter(group_rows(table)), [])),
-        unsimulated=next((caveat.shared_text for caveat in judge_edited(before, after, written)), ""),
+        unsimulated=next((caveat.shared_text for caveat in unsimulated), ""),
         updated=updated,
         was_at_rest=has_run_ended(cluster_id, before, first_seq - 1),
         preempting_cycle=next((cycle.number for cycle in cycles if cycle.decision.get("victims")), None),
@@ -120,6 +122,8 @@ def _build_table(
     builder.add_effects(effects, differences, deleted)
     for member in (member for group in groups if group.fate == "down" for member in group.members):
         builder.add_downtime(member.key, member.down_seconds)
+    for member in (member for group in groups if group.fate == "at risk" for member in group.members):
+        builder.get_row(member.key).is_at_risk = True
     builder.add_harm(required=sorted(required))
     return builder.finish(sorted(required))
 

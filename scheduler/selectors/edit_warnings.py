@@ -7,10 +7,11 @@ from msgspec.structs import replace
 
 from scheduler import store
 from scheduler.analysis.caveats import Level, list_texts
-from scheduler.engine.events import parse_subject_key
+from scheduler.engine.events import parse_subject_key, read_termination
 from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.finalizers import list_foreign_finalizers
 from scheduler.engine.state.listing import is_hand_written
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
@@ -48,7 +49,7 @@ def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, 
 
     The edits are those that the state at `seq` has from event `since` on, and those that an edit in the past has
     carried into the run. A later forecast of a workload or of the same edits replaces an earlier one. That of a drain
-    which is no longer blocked is left out.
+    which is no longer blocked, or of objects that finalizers no longer keep, is left out.
     """
     rows, lineage = Edit.objects.filter(cluster_id=cluster.pk), store.lineage(cluster.pk, seq)
     reruns = rows.filter(first_seq__gte=since, replaced_seq__isnull=False)
@@ -67,7 +68,7 @@ def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, 
     return [
         (row, _name_forecast(cluster, row), outcome)
         for row, outcome in latest.values()
-        if outcome.is_hidden and not _is_unblocked(cluster, seq, row, outcome)
+        if outcome.is_hidden and not (_is_unblocked(cluster, seq, row, outcome) or _is_released(cluster, seq, outcome))
     ]
 
 
@@ -81,7 +82,15 @@ def _is_unblocked(cluster: Cluster, seq: int, row: Edit, outcome: EditOutcome) -
     """Return whether the forecast was only that a budget blocks a drain, and no drain waits any more."""
     if not (row.is_drain or outcome.blocked_nodes) or outcome.verdict != "fails" or outcome.doubted:
         return False
-    return not store.read_with(cluster.pk, seq, lambda state: state.node_timers.drains.blocked)
+    return not store.read_with(cluster.pk, seq, lambda state: state.node_timers.drains.is_unfinished)
+
+
+def _is_released(cluster: Cluster, seq: int, outcome: EditOutcome) -> bool:
+    """Return whether the forecast was only that finalizers keep objects, and none of those has one any more."""
+    if not outcome.held:
+        return False
+    with store.reading(cluster.pk, seq) as state:
+        return not any(list_foreign_finalizers(found) for key in outcome.held if (found := state.cluster.get(*key)))
 
 
 def list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
@@ -143,8 +152,11 @@ def _judge_now(cluster: Cluster, seq: int, first_seq: int) -> list[str]:
 def _load_originals(cluster: Cluster, first_seq: int) -> _Originals:
     """Return the objects other than pods that an edit wrote, as they were before it. An added one is None."""
     last_seq = Edit.objects.get(cluster=cluster.pk, first_seq=first_seq).last_seq
-    writes = Event.objects.filter(cluster=cluster.pk, seq__range=(first_seq, last_seq), kind__in=_WRITES)
-    names = writes.exclude(object_key__startswith="Pod/").values_list("object_key", flat=True)
+    writes = Event.objects.filter(cluster=cluster.pk, seq__range=(first_seq, last_seq))
+    writes = writes.exclude(object_key__startswith="Pod/")
+    patches = writes.filter(kind="ObjectPatched").values_list("object_key", "payload")
+    names = [name for name, payload in patches if read_termination(payload["patch"])]
+    names += writes.filter(kind__in=_WRITES).values_list("object_key", flat=True)
     keys = list(map(parse_subject_key, names))
     if not keys:
         return {}

@@ -5,8 +5,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from scheduler import store
-from scheduler.analysis.settling import Ending
-from scheduler.analysis.stuck_pods import explain_stuck_pods, list_undrainable_pods
+from scheduler.analysis.stuck_pods import describe_turns, explain_stuck_pods, list_undrainable_pods
 from scheduler.engine.events import read_termination
 from scheduler.engine.formatting import count, join_sentences, list_names
 from scheduler.engine.objects import Pod, PodDisruptionBudget
@@ -21,6 +20,7 @@ from scheduler.services.clients.refused_evictions import RefusedEvictions, is_la
 from scheduler.services.edits.changed_fields import make_plain
 from scheduler.services.edits.history import is_in_lineage
 from scheduler.services.edits.latest_change import find_latest_change
+from scheduler.services.writing.remaining_steps import has_run_ended
 from scheduler.store.cache import LRUCache
 from scheduler.store.clusters import load_edit_rows
 from scheduler.store.visibility import reveal_values
@@ -35,10 +35,11 @@ class Refusal:
     others: int  # the number of pods that other budgets keep
     is_drain: bool
     rest: tuple["Refusal", ...] = ()  # those other pods, by budget
+    is_final: bool = True  # whether the run has ended, so that no step can make the budgets allow more
 
 
 _refusals: LRUCache[tuple[object, ...], tuple[Refusal | None]] = LRUCache(256)
-_stuck_drains: LRUCache[tuple[object, ...], tuple[str]] = LRUCache(256)
+_stuck_drains: LRUCache[tuple[object, ...], tuple[str, str]] = LRUCache(256)
 
 
 def describe_refusal(cluster: Cluster, seq: int) -> str:
@@ -47,18 +48,19 @@ def describe_refusal(cluster: Cluster, seq: int) -> str:
     That is a disruption budget, or pods that stay Terminating on a drained node.
     """
     refusal, key = find_refusal(cluster, seq), (cluster.pk, cluster.created, seq)
-    (stuck,) = _stuck_drains.get_or_create(key, lambda: (_explain_stuck_drain(cluster, seq),))
+    stuck, waiting = _stuck_drains.get_or_create(key, lambda: _explain_stuck_drain(cluster, seq))
     if refusal is None:
-        return stuck and f"The drain is **blocked**: {stuck}."
-    return join_sentences(_describe_budgets(refusal), stuck and f"{stuck}.")
+        return stuck and join_sentences(f"The drain is **blocked**: {stuck}.", waiting)
+    return join_sentences(_describe_budgets(refusal), stuck and f"{stuck}.", waiting)
 
 
-def _explain_stuck_drain(cluster: Cluster, seq: int) -> str:
-    """Return a clause about the pods that stay Terminating on the nodes which the latest change drained, or ""."""
+def _explain_stuck_drain(cluster: Cluster, seq: int) -> tuple[str, str]:
+    """Return a clause about the pods that stay Terminating after the latest change's drain, and `describe_turns`."""
     with reveal_values(), store.reading(cluster.pk, seq) as state:
         pods = list_undrainable_pods(state)
         nodes = _select_drained_nodes(cluster, seq, pods) if pods else ()
-        return explain_stuck_pods(state, [pod for pod in pods if pod.node_name in nodes]) if nodes else ""
+        stuck = explain_stuck_pods(state, [pod for pod in pods if pod.node_name in nodes]) if nodes else ""
+        return stuck, describe_turns(state)
 
 
 def _select_drained_nodes(cluster: Cluster, seq: int, pods: list[Pod]) -> set[str]:
@@ -87,7 +89,8 @@ def _describe_budgets(refusal: Refusal) -> str:
     place = f"`{make_plain(nodes[0])}`" if len(nodes) == 1 else count(len(nodes), "node")
     more = f" Other budgets keep {refusal.others:,} more." if refusal.others else ""
     if refusal.is_drain:
-        lead, kept, effect = f"The drain of {place} is **blocked**", pods, f"keeps {pods} there"
+        predicate = "is **blocked**" if refusal.is_final or refusal.budgets[1:] else "**waits**"
+        lead, kept, effect = f"The drain of {place} {predicate}", pods, f"keeps {pods} there"
     else:
         lead, kept = f"The eviction of {pods} was **refused**", "it" if is_one else "them"
         effect = "allows no disruption"
@@ -139,9 +142,9 @@ def _load_refusal(cluster: Cluster, seq: int, refused: RefusedEvictions | None) 
             pods = [pod for key, uid in uids.items() if (pod := state.pod(key)) and uid_of(pod) == uid]
             refusal = _check_budgets(state, pods, is_drain=refused.is_drain)
             if refusal and is_latest_command(cluster.pk, refused, seq):
-                return refusal
+                return replace(refusal, is_final=not refusal.is_drain or has_run_ended(cluster.pk, state, seq))
         drains = state.node_timers.drains.blocked
-        if not drains or not Ending(state).is_reached(state):
+        if not drains or not has_run_ended(cluster.pk, state, seq):
             return None
         nodes = _select_new_drains(cluster, seq, drains)
         pods = [pod for node in nodes for pod in list_blocked_pods(state, drains[node])]

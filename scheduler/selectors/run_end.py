@@ -16,6 +16,7 @@ from scheduler.analysis.partial_gangs import discount_gangs, explain_gang
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage, explain_unreadiness
 from scheduler.analysis.settling import End, Failures, TimerName, build_timer_name
+from scheduler.analysis.stuck_pods import describe_turns
 from scheduler.analysis.workloads import (
     WorkloadSummary,
     list_pending_pods,
@@ -129,7 +130,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         outdated=tuple(outdated),
         evicted=tuple(sorted(find_looping_owners(state))),
         refused=_list_refused_objects(cluster, state),
-        drains=describe_blocked_drains(state),
+        drains=join_sentences(describe_blocked_drains(state), describe_turns(state)),
         typeless_pool=find_typeless_pool(state, pending[0]) if pending else "",
         is_out_of_time=ending.is_out_of_time,
         changed=changed.owner if changed else None,

@@ -9,11 +9,13 @@ from scheduler.analysis.agreement import name_observed_scheduler
 from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange, describe_trigger
 from scheduler.analysis.lives.records import NODE_DELETED, Stretch
 from scheduler.analysis.stepping import is_visible
+from scheduler.analysis.stuck_pods import stops_held_pod
 from scheduler.engine.clock import SECOND_US, format_second
 from scheduler.engine.controllers.image_pulls import PULL_FAILED
 from scheduler.engine.controllers.job_cleanup import EXPIRED
 from scheduler.engine.events import (
     CycleFinished,
+    DrainContinued,
     Event,
     EventPayload,
     EventRecorded,
@@ -58,6 +60,7 @@ FindStretch = Callable[[str, int], Stretch | None]
 _MAX_SENTENCES, _MAX_CAUSES = 4, 2
 _SCENARIO: ObjectKey = ("the scenario", "", "")
 _CARRIED_EDIT: ObjectKey = ("the edit", "", "")
+_DRAIN: ObjectKey = ("the drain", "", "")
 _NODE_CONTROLLER: ObjectKey = ("the node controller", "", "")
 _GARBAGE_COLLECTOR: ObjectKey = ("the garbage collector", "", "")
 _QUEUES = {**QUEUE_LABELS, ERROR_BACKOFF: "BackoffQ"}
@@ -230,6 +233,10 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
             actor, played = _read_key(change), None
         elif isinstance(change, NodesChecked):
             actor = _NODE_CONTROLLER
+        elif isinstance(change, DrainContinued):
+            actor, played = None, None
+            if change.node:
+                yield _Clause(_DRAIN, "turn", ("Node", "", change.node), complement="to")
         elif isinstance(change, ScenarioStepPlayed) and change.edit_seq:
             actor, played = _CARRIED_EDIT, None
         elif isinstance(change, ScenarioStepPlayed):
@@ -287,6 +294,8 @@ def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> I
     verb, cause = _name_change(change)
     if isinstance(change, ObjectDeleted) and change.has_stopped:
         yield _Clause(key, "stop")
+    elif isinstance(change, ObjectPatched) and stops_held_pod(change.patch):
+        yield _Clause(key, "stay", complement="Terminating", cause="a finalizer remains")
     elif cause == "completed":
         yield _Clause(key, "complete")
     elif isinstance(change, ObjectPatched) and key[0] == "Pod" and (phase := read_final_phase(change.patch)):
@@ -371,7 +380,7 @@ def _name_objects(keys: Sequence[ObjectKey]) -> str:
     A single pod has only its name. Autoscalers and fixed actors, such as the scenario, are always named.
     """
     kind = keys[0][0]
-    if keys[0] in (_SCENARIO, _NODE_CONTROLLER, _GARBAGE_COLLECTOR):
+    if keys[0] in (_SCENARIO, _DRAIN, _NODE_CONTROLLER, _GARBAGE_COLLECTOR):
         return kind
     if kind == AUTOSCALER:
         return join_words([key[2] for key in keys])

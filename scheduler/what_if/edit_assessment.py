@@ -3,9 +3,11 @@
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.coverage import list_input_notices
+from scheduler.analysis.health import Health
 from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.settling import list_stuck_drains
 from scheduler.analysis.workload_changes import is_updated
@@ -14,13 +16,16 @@ from scheduler.engine.admission.requests import Request
 from scheduler.engine.controllers.job_cleanup import EXPIRED
 from scheduler.engine.events import (
     DrainBlocked,
+    DrainQueued,
     Event,
     ObjectAdded,
     ObjectDeleted,
+    ObjectPatched,
     ObjectUpdated,
     ScenarioLoaded,
+    read_termination,
 )
-from scheduler.engine.formatting import join_sentences, list_names
+from scheduler.engine.formatting import format_name, join_sentences, list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, key_of
 from scheduler.engine.objects.base import get_key
@@ -31,10 +36,9 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
 from scheduler.engine.state.draining import list_drained_pods, list_stuck_pods
 from scheduler.engine.state.evictions import PodEviction, list_empty_dirs, plan_drain
-from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_staying, is_updating_request
-from scheduler.engine.state.stopping import describe_node_failure, is_cut_off, never_stops
+from scheduler.engine.state.stopping import describe_node_failure
 from scheduler.engine.state.write_requests import build_creation, build_eviction, build_stored_manifest, build_update
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted
@@ -42,18 +46,16 @@ from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.budgets import mark_broken_budgets
 from scheduler.what_if.drain import is_unreachable
+from scheduler.what_if.drain_gaps import record_gaps
 from scheduler.what_if.fit_errors import describe_cause
 from scheduler.what_if.outage import judge_deleted_nodes
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.dips import REPLICAS_CUT, Dips, describe_cut
 from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
-from scheduler.what_if.result import (
-    Result,
-    decide_verdict,
-)
+from scheduler.what_if.result import FAILING, Result, decide_verdict
 from scheduler.what_if.run import Run
 from scheduler.what_if.tense import Tense
-from scheduler.what_if.unchecked import judge_edited
+from scheduler.what_if.unchecked import judge_edited, judge_finalizers
 
 _Write = ObjectAdded | ObjectUpdated | ObjectDeleted
 TIES = Caveat.unknown("ties", "With other tie-breaks or another order of pods, the result differs.")
@@ -82,8 +84,8 @@ class EditAssessment(Assessment):
 
     `edited` has the objects that the user wrote, and `edited_owners` the top-level owners that must run.
     `corrections` has the workloads that the edit leaves with more or fewer replicas than their autoscalers allow.
-    `staying` has the pods that a drain leaves on their node, each with the reason or "".
-    `blocked_nodes` are those of the edit's own drain on which a disruption budget keeps a pod.
+    `blocked_nodes` are those of the edit's own drain on which a disruption budget keeps a pod, and `unreached_nodes`
+    those whose turn never comes.
     """
 
     _names_preemptors = False  # a forecast has a clause of its own for them
@@ -93,21 +95,16 @@ class EditAssessment(Assessment):
         self, baseline: Baseline, run: Run, edit: Sequence[Event], stuck: Unsimulated, drains: Sequence[Event]
     ) -> None:
         super().__init__(baseline, run)
-        changes = [event.happening for event in edit]
-        self.stuck, self.writes = stuck, [change for change in changes if isinstance(change, _Write)]
+        self.stuck, self.writes = stuck, _list_writes(edit)
         self.edited = list_written_keys(edit)
         nodes = {key for key in self.edited if key[0] == "Node"}
         self.added_nodes = [key[2] for key in sorted(nodes) if not run.before.cluster.get(*key)]
-        updates = (event.happening for event in drains if isinstance(event.happening, ObjectUpdated))
-        cordoned = [get_written_key(update)[2] for update in updates if update.object_kind == "Node"]
-        blocked = [change.node for change in changes if isinstance(change, DrainBlocked)]
-        self._drained = list(dict.fromkeys(cordoned + blocked))
-        steps = (step for change in changes if isinstance(change, ScenarioLoaded) for step in change.steps)
-        self._plans_drains = any(get_action_name(step) == "drain" for step in steps)
+        blocks = (event for event in edit if isinstance(event.happening, DrainBlocked))
+        self._drained, self._plans_drains = list_drained_nodes([*drains, *blocks]), plans_drains(edit)
         self.edited_owners: set[ObjectKey] = set()
         self.corrections: dict[ObjectKey, Correction] = {}
-        self.staying: dict[ObjectKey, str] = {}
         self.blocked_nodes: set[str] = set()
+        self.unreached_nodes: list[str] = []
         self.stuck_pods: list[Pod] = []  # evicted, but their kubelets never confirm that they have stopped
 
     def note_changes(self) -> None:
@@ -129,7 +126,7 @@ class EditAssessment(Assessment):
                     self.required.setdefault(find_controller(state, target), "updated")
         self.corrections = {key: correction for key in self.required if (correction := find_correction(state, key))}
         if self.corrections:
-            self.run.readiness = []
+            self.run.readiness = self.run.readiness or []
         self.edited_owners = set(map(self.find_owner, self.required))
         self.collect(judge_edited(before, state, self.edited))
         self.collect(self._judge_requests())
@@ -173,7 +170,8 @@ class EditAssessment(Assessment):
         release = Release(
             [one.manifest for one in written if (key := get_written_key(one)) in self.required or key in homes]
         )
-        self.collect(self._judge_nodes())
+        finalizers = list(self._judge_finalizers())
+        self.collect(self._judge_nodes(awaits_finalizer=bool(finalizers)))
         self.collect(self._judge_cuts())
         self.collect(caveat for caveat in judge_rollouts(self, release) if caveat.code != "validation")
         omissions = format_omissions(list_input_notices(run.before, release.objects))
@@ -182,17 +180,25 @@ class EditAssessment(Assessment):
             run.after.changes.objects.add(get_key("Pod", pod))
         task = super().finish()
         explain_self_blocking(self, task.result)
+        self._doubt_held(task.result, finalizers)
         self._doubt_faulty(task.result)
+        if self._drained or self._plans_drains:
+            record_gaps(self, task.result.workloads)
         deleted_pods = self._find_pods_of_deleted_nodes()
         if deleted_pods or self.lost:
             mark_broken_budgets(self, task.result, deleted_pods)
         return task
 
     def _find_pods_of_deleted_nodes(self) -> set[str]:
-        """Return the keys of the pods that the edit removed with their nodes. A drain before that obeys budgets."""
-        nodes = {key[2] for key in self.deleted if key[0] == "Node"} - set(self._drained)
-        deletions = (change for change in self.writes if isinstance(change, ObjectDeleted))
-        return {f"{change.namespace}/{change.name}" for change in deletions if change.by in nodes}
+        """Return the keys of the pods that go with or after the edit's deleted nodes, unless a drain evicted them."""
+        nodes = {key[2] for key in self.deleted if key[0] == "Node"}
+        gone, pods = nodes - set(self._drained), set()
+        for deletion in filter(None, map(read_deletion, self.run.events if nodes else ())):
+            if deletion.object_kind == "Node" and deletion.name in nodes:
+                gone.add(deletion.name)
+            elif deletion.by in gone and not deletion.has_stopped:
+                pods.add(format_name(get_written_key(deletion)))
+        return pods
 
     def _judge_cuts(self) -> Iterator[Caveat]:
         """Yield the workloads that lose too many pods before their autoscalers restore the replicas."""
@@ -203,6 +209,28 @@ class EditAssessment(Assessment):
         }
         if causes:
             yield from Dips(self).judge(causes, exempt=self.required.keys() - causes.keys())
+
+    def _judge_finalizers(self) -> Iterator[Caveat]:
+        """Yield the objects that finalizers newly keep, and say which of them a drain waits for."""
+        state = self.run.after
+        for caveat in judge_finalizers(self.run.before, state, sorted(state.changes.objects)):
+            pod = state.cluster.get(*caveat.subject.key) if caveat.subject else None
+            is_awaited = isinstance(pod, Pod) and pod.node_name in self._drained
+            yield replace(caveat, text=f"{caveat.text} The drain waits for it.") if is_awaited else caveat
+
+    def _doubt_held(self, result: Result, finalizers: Sequence[Caveat]) -> None:
+        """Add the doubts about finalizers. Neither a deleted bare pod nor the lack of a held pod's successor fails."""
+        pods = ((self.run.after.cluster.get(*one.subject.key), one) for one in finalizers if one.subject)
+        by_controller = {self.find_controller(pod): caveat for pod, caveat in pods if isinstance(pod, Pod)}
+        for row in result.workloads:
+            if row.status not in FAILING or row.controller not in by_controller or row.pending:
+                continue
+            if row.controller in self.deleted:
+                row.status, row.desired, row.health, row.is_harmed = "removed", 0, Health.WHOLE, False
+            elif row.kind != "Pod":
+                row.mark_unknown(by_controller[row.controller])
+                row.is_harmed = False
+        result.set_caveats([*finalizers, *result.caveats])
 
     def _doubt_faulty(self, result: Result) -> None:
         """Make the outcome unknown for the touched workloads whose real pods fail, although simulated ones do not."""
@@ -220,29 +248,25 @@ class EditAssessment(Assessment):
         result.set_caveats([*doubts, *result.caveats])
         result.verdict = decide_verdict(result.caveats, result.workloads)
 
-    def _judge_nodes(self) -> Iterator[Caveat]:
+    def _judge_nodes(self, *, awaits_finalizer: bool) -> Iterator[Caveat]:
+        """Yield what the edit's deletions of nodes and its drains come to."""
         state = self.run.after
-        if deleted := [key[2] for key in self.deleted if key[0] == "Node"]:
+        if deleted := [key[2] for key in self.deleted if key[0] == "Node" and not state.cluster.get(*key)]:
             yield from judge_deleted_nodes(self, deleted)
         planned = (name for name in list_stuck_drains(state) if name not in self.run.before.node_timers.drains.blocked)
+        waiting = set(state.node_timers.drains.list_waiting())
         for name in dict.fromkeys([*self._drained, *(planned if self._plans_drains else ())]):
             node = state.cluster.get("Node", "", name)
             if not isinstance(node, Node) or not node.spec.unschedulable:  # a later step has ended the drain
                 continue
-            if is_unreachable(node) and not is_out_of_service(node) and self._has_forced_deletions(name):
-                text = "Its kubelet is unreachable, so a real drain never finishes."
-                difference = " Here, its pods were deleted anyway."
-                yield Caveat.blocker("unreachable-node", ("Node", "", name), text, difference, node=name)
-            if not self.run.is_exhausted:
+            if name in waiting:
+                self.unreached_nodes += [name] if list_drained_pods(state, name) else []
+            elif not self.run.is_exhausted:
                 yield from self._judge_remaining(node)
             yield from self._doubt_evictions(name)
-
-    def _has_forced_deletions(self, node: str) -> bool:
-        """Return whether a drain with a grace period of 0 has removed pods that a real one would wait for."""
-        before = self.run.before
-        ends = (change for change in self.writes if isinstance(change, ObjectDeleted) and change.by == node)
-        evicted = (before.pod(f"{end.namespace}/{end.name}") for end in ends if end.cause == "evicted")
-        return any(pod and is_cut_off(before, pod) and never_stops(before, pod) for pod in evicted)
+        if not (self.blockers or awaits_finalizer or self.run.is_exhausted):  # nothing else says why
+            for name in self.unreached_nodes:
+                yield Caveat.blocker("eviction", ("Node", "", name), "Its turn never comes.", node=name)
 
     def _judge_remaining(self, node: Node) -> Iterator[Caveat]:
         """Yield a blocker for each pod that a drain has left on the node, or one for a node that it never began."""
@@ -258,10 +282,10 @@ class EditAssessment(Assessment):
             key = get_key("Pod", eviction.pod)
             if eviction.pod.key in stuck:
                 self.stuck_pods.append(eviction.pod)
-                why = self.staying[key] = f"its node is {describe_node_failure(state, eviction.pod)}"
+                why = f"its node is {describe_node_failure(state, eviction.pod)}"
                 yield Caveat.blocker("stuck-deletion", key, f"{key[2]} stays Terminating, because {why}.", node=name)
                 continue
-            why = self.staying[key] = _explain_remaining(state, eviction)
+            why = _explain_remaining(state, eviction)
             may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)
             if eviction.fate == "blocked" and may_be_deleted and name in self._drained:
                 self.blocked_nodes.add(name)
@@ -296,8 +320,43 @@ def _explain_remaining(state: Simulation, eviction: PodEviction) -> str:
 
 def list_written_keys(edit: Iterable[Event]) -> list[ObjectKey]:
     """Return the objects that the user wrote, without those that went in consequence."""
-    writes = [event.happening for event in edit if isinstance(event.happening, _Write)]
-    return [get_written_key(change) for change in writes if not getattr(change, "cause", "")]
+    return [get_written_key(change) for change in _list_writes(edit) if not getattr(change, "cause", "")]
+
+
+def _list_writes(events: Iterable[Event]) -> list[_Write]:
+    """Return the additions, updates and deletions. An object that becomes Terminating counts as deleted."""
+    changes = (read_deletion(event) or event.happening for event in events)
+    return [change for change in changes if isinstance(change, _Write)]
+
+
+def read_deletion(event: Event) -> ObjectDeleted | None:
+    """Return the deletion of an event that removes an object or makes it Terminating, or else None."""
+    change = event.happening
+    if isinstance(change, ObjectPatched) and (termination := read_termination(change.patch)):
+        return ObjectDeleted(change.object_kind, change.namespace, change.name, *termination)
+    return change if isinstance(change, ObjectDeleted) else None
+
+
+def list_drained_nodes(drains: Iterable[Event]) -> list[str]:
+    """Return the nodes that the events of drains cordon, queue or evict from. Some may have been cordoned before."""
+    names = []
+    for event in drains:
+        match change := read_deletion(event) or event.happening:
+            case ObjectUpdated(object_kind="Node") if (change.manifest.get("spec") or {}).get("unschedulable"):
+                names.append(get_written_key(change)[2])
+            case DrainQueued():
+                names += [change.node, *change.rest]
+            case DrainBlocked():
+                names.append(change.node)
+            case ObjectDeleted(object_kind="Pod", cause="evicted") if change.by:
+                names.append(change.by)
+    return list(dict.fromkeys(names))
+
+
+def plans_drains(edit: Iterable[Event]) -> bool:
+    """Return whether the edit loads a scenario that has a drain."""
+    scenarios = (event.happening for event in edit if isinstance(event.happening, ScenarioLoaded))
+    return any(get_action_name(step) == "drain" for scenario in scenarios for step in scenario.steps)
 
 
 def get_written_key(change: _Write) -> ObjectKey:

@@ -20,6 +20,8 @@ from scheduler.what_if.result import (
 )
 from scheduler.what_if.unchecked import LATENT_CODES
 
+_MAX_HELD = 60  # an outcome is stored with its edit
+
 
 class EditOutcome(Struct, frozen=True, omit_defaults=True):
     """What came of an edit, or would come of it."""
@@ -47,6 +49,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     blocked: tuple[tuple[ObjectKey, str], ...] = ()  # the first workloads that block the edit, each with the cause
     doubts: tuple[tuple[ObjectKey, str], ...] = ()  # the first for which a real cluster may differ, likewise
     has_only_risks: bool = False  # whether it is `unknown` only because of what may happen after the run
+    held: tuple[ObjectKey, ...] = ()  # the first objects that finalizers keep, if nothing else is wrong or in doubt
 
     @property
     def text(self) -> str:
@@ -84,6 +87,8 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
     stalled = (row for row in failing if looks_whole(assessment, row))
     doubted = tuple(row.key for row in (*stalled, *(row for row in rows if row.status == "unknown")))
     is_hidden = bool(doubted or result.blockers or result.unknowns)
+    is_only_held = result.verdict == "unknown" and has_only(result, Level.UNKNOWN, "finalizer")
+    held = [caveat.subject.key for caveat in list_unknowns(result) if caveat.subject and is_only_held]
     return EditOutcome(
         result.verdict,
         heading="",
@@ -93,7 +98,7 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         doubted=doubted,
         failing=tuple(row.key for row in failing),
         removed=tuple(row.key for row in rows if row.status == "removed"),
-        interrupted=tuple(row.key for row in rows if row.down_seconds is not None),
+        interrupted=tuple(row.key for row in rows if row.down_seconds is not None and not row.may_stay_up),
         harmed=tuple(list_harmed(rows)),
         nodes_added=len(result.launches),
         pending=sum(row.pending for row in failing),
@@ -101,6 +106,7 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         has_stuck_drain=bool(assessment.stuck_pods),
         is_latent=is_hidden and not (doubted or result.blockers) and has_only(result, Level.UNKNOWN, *LATENT_CODES),
         has_only_risks=result.verdict == "unknown" and has_only(result, Level.UNKNOWN, *RISK_CODES),
+        held=tuple(held[:_MAX_HELD]),
     )
 
 

@@ -11,11 +11,12 @@ from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.operators import is_rolled_out
 from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.restarts import Stranded, find_stranded, list_overcommitted
+from scheduler.analysis.stuck_pods import awaits_finalizer, is_newly_held
 from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.controllers.creation import build_pod_request
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectUpdated
-from scheduler.engine.formatting import count, join_words, strip_markup
+from scheduler.engine.formatting import count, join_words, list_some, strip_markup
 from scheduler.engine.objects import (
     KubernetesObject,
     Node,
@@ -33,6 +34,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import get_readiness, is_active, is_node_bound
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.finalizers import list_foreign_finalizers
 from scheduler.engine.state.listing import is_hand_written, omits_pods
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import MANAGED
@@ -72,7 +74,7 @@ def judge_later_effects(before: Simulation, after: Simulation) -> Iterator[Cavea
 def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey]) -> Iterator[Caveat]:
     """Yield the edited objects on which no simulated controller acts. A release has stand-ins for some of those."""
     for key in keys:
-        old, new = before.cluster.get(*key), after.cluster.get(*key)
+        old, new = before.cluster.get(*key), None if is_newly_held(before, after, key) else after.cluster.get(*key)
         if key[0] == "NodePool" and _changes_only_limits(old, new):
             continue
         if isinstance(new, Opaque) and is_rolled_out(new):
@@ -90,6 +92,18 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
             yield Caveat.about("unknown-controller", key, _DEPENDENTS_UNKNOWN)
         elif new and key[0] == "CronJob":
             yield Caveat.about("unknown-controller", key, "its next run is not simulated. What-if can apply it.")
+
+
+def judge_finalizers(before: Simulation, after: Simulation, keys: Iterable[ObjectKey]) -> Iterator[Caveat]:
+    """Yield those of the objects that a finalizer keeps Terminating in `after`, but not in `before`."""
+    for key in keys:
+        old, new = before.cluster.get(*key), after.cluster.get(*key)
+        if new and awaits_finalizer(new) and not (old and awaits_finalizer(old)):
+            names = list_some(sorted(list_foreign_finalizers(new)))
+            text = (
+                f"{format_title(key)} stays Terminating: Podium does not run the controller of its finalizer {names}."
+            )
+            yield Caveat.unknown("finalizer", text, subject=key)
 
 
 def judge_ignored_fields(state: Simulation, workloads: Iterable[ObjectKey]) -> Iterator[Caveat]:

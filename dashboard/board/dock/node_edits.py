@@ -27,8 +27,12 @@ def build_drain(state: Simulation, selection: Selected) -> TriedChange:
     return _build_drain_change(names, *_name_nodes(selection), ignore_budgets=False)
 
 
-def build_forced_drain(names: tuple[str, ...]) -> TriedChange:
-    """Return a change that drains the named nodes, ignoring disruption budgets."""
+def build_forced_drain(state: Simulation, blocked: Sequence[str]) -> TriedChange:
+    """Return a change that ignores disruption budgets to drain the `blocked` nodes and the rest of their drains."""
+    unfinished = ((turn.node, *turn.rest) for turn in state.node_timers.drains.turns.values())
+    in_turn = (name for names in unfinished if not set(names).isdisjoint(blocked) for name in names)
+    found = (state.cluster.get("Node", "", name) for name in dict.fromkeys((*in_turn, *blocked)))
+    names = tuple(node.name for node in found if isinstance(node, Node) and node.spec.unschedulable) or tuple(blocked)
     name = names[0] if len(names) == 1 else count(len(names), "node")
     subject = name if names[1:] else f"`{make_plain(name)}`"
     return _build_drain_change(names, name, subject, ignore_budgets=True)

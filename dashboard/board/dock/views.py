@@ -127,8 +127,10 @@ def evict_anyway(request: HttpRequest, cluster: str) -> HttpResponseBase:
     log = load_edits(row.pk, row.seq)
     is_latest = log.last is not None and str(log.last.first_seq) == request.POST.get("edit")
     if is_latest and (names := list_blocked_nodes(row, log)):
+        with store.reading(row.pk, row.seq) as state:
+            change = build_forced_drain(state, names)
         try:
-            try_change(row, build_forced_drain(names), request.user)
+            try_change(row, change, request.user)
         except PodiumError as error:
             messages.error(request, str(error))
     else:

@@ -9,6 +9,7 @@ from functools import lru_cache, partial
 
 from dashboard.board.run_list.schemas import EntryWords, Tone
 from dashboard.board.run_list.turns import describe_turns
+from scheduler.analysis.idle import DRAIN_FAILURE
 from scheduler.analysis.lives.facts import Kind
 from scheduler.analysis.lives.records import Life
 from scheduler.analysis.lives.run_list import Tally
@@ -224,9 +225,16 @@ def _describe_claims(tally: Tally) -> EntryWords:
 
 
 def _describe_blocked_drain(tally: Tally) -> EntryWords:
-    """Return the words for nodes whose drain was blocked by disruption budgets."""
-    sentence = f"Budgets blocked the drain of {_quote_nodes(tally)}."
-    return EntryWords("trouble", "`Drain` blocked", f"on {_name_nodes(tally)}", sentence)
+    """Return the words for nodes whose drain waited for disruption budgets, or gave up on a pod."""
+    nodes = _quote_nodes(tally)
+    if tally.variants > 1:
+        sentence = f"The drain of {nodes} could not evict every pod."
+        return EntryWords("trouble", "`Drain` held up", f"on {_name_nodes(tally)}", sentence)
+    if tally.recent[-1].variant:
+        sentence = f"The drain of {nodes} {DRAIN_FAILURE}"
+        return EntryWords("trouble", "`Drain` blocked", f"on {_name_nodes(tally)}", sentence)
+    sentence = f"The drain of {nodes} waited for a disruption budget."
+    return EntryWords("plain", "`Drain` waits", f"for a budget on {_name_nodes(tally)}", sentence)
 
 
 def _describe_warning(tally: Tally) -> EntryWords:

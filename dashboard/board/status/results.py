@@ -16,10 +16,11 @@ from dashboard.board.status.troubles import (
 from scheduler import store
 from scheduler.analysis.broken_rules import format_broken_rules
 from scheduler.analysis.health import describe_replicas
+from scheduler.analysis.stuck_pods import awaits_finalizer
 from scheduler.analysis.workloads import is_workload
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.state.draining import list_drained_pods
 from scheduler.selectors.command_results import CommandResult, load_command_result
 from scheduler.selectors.edit_effects import read_effects
 from scheduler.selectors.run_end import RunEnd
@@ -29,6 +30,7 @@ from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.headlines import (
     PREEMPTED,
     describe_covers,
+    describe_data_loss,
     describe_overdue,
     describe_rest,
     describe_rows,
@@ -159,14 +161,15 @@ class _Report:
     def write_headline(self) -> Headline:
         """Return the headline: the change's name, its effect, and a note with the other problems and disruptions."""
         cluster, result = self._cluster, self._result
-        stuck, cycle = result.table.stuck and f"{result.table.stuck}.", result.preempting_cycle
+        stuck, cycle = result.table.stuck and f"{capitalize(result.table.stuck)}.", result.preempting_cycle
         effect = self.effects or stuck or self._describe_without_subject()
         losses = "" if self._page.is_board(cluster) else self._end.losses.unreplaced  # the table has those
         broken = f"{capitalize(clause)}." if (clause := format_broken_rules(result.table.broken_rules)) else ""
         late = [owner for owner in result.table.overdue if owner not in self._end.overdue]  # `older` has the others
         overdue = f"{capitalize(describe_overdue(late, Tense.PAST))}." if late else ""
+        erased = f"{capitalize(loss)}." if (loss := describe_data_loss(result.table, Tense.PAST)) else ""
         problems = join_sentences(
-            stuck if self.effects else "", broken, overdue, self._describe_doubt(), losses, self.older
+            stuck if self.effects else "", erased, broken, overdue, self._describe_doubt(), losses, self.older
         )
         return Headline(
             effect,
@@ -196,7 +199,9 @@ class _Report:
         """Return whether a node has no pod left to drain, or a workload has replaced all its pods without harm."""
         if key[0] == "Node":
             with store.reading(self._cluster.pk, self._seq) as state:
-                return all(is_node_bound(info.pod) for info in state.cluster.pods_on(key[2]))
+                held = state.cluster.select("Pod", awaits_finalizer)
+                pods = [*list_drained_pods(state, key[2]), *(pod for pod in held if pod.node_name == key[2])]
+                return not pods
         row = next((row for row in self._result.table.rows if row.owner == key), None)
         if row is None or row.edited is None or row.is_harmed or key in self._end.outdated:
             return False
@@ -212,7 +217,8 @@ class _Report:
             return ""
         if outcome is None or outcome.is_cut_short or not outcome.is_hidden:
             return self._result.unsimulated
-        if outcome.verdict == "unknown" and outcome.reason:
+        is_reason_told = outcome.reason == f"{capitalize(self._result.table.stuck)}."
+        if outcome.verdict == "unknown" and outcome.reason and not is_reason_told:
             return join_sentences("" if outcome.has_only_risks else "A real cluster may differ.", outcome.explanation)
         return "" if self._is_worse or self._hidden_failure else outcome.played_heading or outcome.heading
 

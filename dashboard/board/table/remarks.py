@@ -36,6 +36,8 @@ def describe_remark(line: WorkloadLine, *, is_forecast: bool) -> str:
     """Return sentences on what the line's counts do not tell, such as a preemption or a downtime, or ""."""
     row = line.row
     downtime = "No ready pod for a while." if row and row.is_interrupted else ""
+    if row and row.is_at_risk:
+        downtime = "It can be down until a new pod starts."
     if row and row.preemptions:
         return join_sentences(_describe_preemptions(row), downtime)
     if row and is_forecast:
@@ -131,11 +133,12 @@ def describe_details(line: WorkloadLine) -> str:
 def explain_refusals(state: Simulation, refusal: Refusal) -> dict[ObjectKey, str]:
     """Return, for each workload or bare pod, sentences on which budgets refuse to evict its pods."""
     sentences = defaultdict[ObjectKey, list[str]](list)
+    effect = ", which blocks the drain" if refusal.is_final else ", so the drain waits"
     for one in (refusal, *refusal.rest):
         budgets = list_names(make_plain(budget.name) for budget in one.budgets)
         owners = Counter(find_top_owner(state, get_key("Pod", pod)) for pod in one.pods)
         for owner, pods in owners.items():
             kept = "it" if owner[0] == "Pod" else f"{pods:,} of its pods"
             subject = f"Budgets {budgets} refuse" if one.budgets[1:] else f"Budget {budgets} refuses"
-            sentences[owner].append(f"{subject} to evict {kept}{', which blocks the drain' if one.is_drain else ''}.")
+            sentences[owner].append(f"{subject} to evict {kept}{effect if one.is_drain else ''}.")
     return {owner: join_sentences(*own) for owner, own in sentences.items()}

@@ -12,6 +12,7 @@ from dashboard.clusters.presenters.timeline import (
     SCENARIO_KINDS,
     build_status_filter,
     describe_action,
+    name_write,
 )
 from scheduler import store
 from scheduler.engine.formatting import count
@@ -63,7 +64,8 @@ def _summarize_run(cluster: Cluster, run: Iterator[Event], actors: ActorFinder) 
         total, oldest = deque(enumerate(chain(rows, run), 1), maxlen=1).pop()
         actor = " and ".join(sorted({actors.find(oldest), actors.find(newest)}))
         many = count(total, kind, kind + ("es" if kind.endswith("s") else "s"))
-        yield _build_action(cluster, newest, actor, f"{many} {DONE[newest.kind]}")
+        done = name_write(newest) if name_write(newest) == name_write(oldest) else DONE[newest.kind]
+        yield _build_action(cluster, newest, actor, f"{many} {done}")
         return
     for row in chain(rows, run):
         if title := _describe_event(row, actors):

@@ -7,6 +7,7 @@ from django.db.models import Q
 
 from dashboard.common.formatting import format_clock
 from scheduler import store
+from scheduler.engine.events import read_termination
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import select_kinds
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
@@ -26,12 +27,18 @@ def describe_action(row: Event) -> str:
     """Return the title of an object's change, a scenario's event, a chosen tie or a reset."""
     if row.kind in DONE:
         kind, _, name = row.object_key.partition("/")
-        return f"{kind} {name.removeprefix('/')} {DONE[row.kind]}"
+        return f"{kind} {name.removeprefix('/')} {name_write(row)}"
     if row.kind in SCENARIO_KINDS:
         return _describe_scenario_event(row.kind, row.payload)
     if row.kind == "TieWinnerChosen":
         return f"{row.payload['node']} chosen to win the tie of {row.payload['pod']}"
     return f"Reverted to event {row.payload['to_seq']}"
+
+
+def name_write(row: Event) -> str:
+    """Return what an event did to its object, such as "added"."""
+    is_terminating = row.kind == "ObjectPatched" and read_termination(row.payload["patch"]) is not None
+    return "marked for deletion" if is_terminating else DONE[row.kind]
 
 
 def _describe_scenario_event(kind: str, payload: dict[str, Any]) -> str:

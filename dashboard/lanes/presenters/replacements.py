@@ -19,6 +19,7 @@ _NAMES = {
     "pending": "with Pending pods",
     "other": "otherwise harmed",
     "down": "down for a while",
+    "at risk": "that can be down",
     "short": "short for a while",
 }
 

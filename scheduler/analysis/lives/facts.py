@@ -154,7 +154,9 @@ class Facts:
                 self._actor = event
                 self._read_step(change)
             case events.DrainBlocked():
-                self._add(Kind.DRAIN_BLOCKED, change.node, node=change.node)
+                self._add(
+                    Kind.DRAIN_BLOCKED, change.node, node=change.node, variant="failed" if change.failed_uids else ""
+                )
             case events.GapObserved():
                 self._read_gap(change)
             case events.EventRecorded(type="Warning") if change.object_kind != "Pod":

@@ -25,6 +25,7 @@ from scheduler.services.edits.edit_wording import (
     describe_settings,
     find_main_change,
     identify_edits,
+    load_drained_nodes,
     pluralize_kind,
     select_edit_events,
 )
@@ -54,10 +55,11 @@ def _name_command(cluster: Cluster, rows: Sequence[Edit]) -> CommandTitle:
         return CommandTitle(release)
     purpose = read_purpose(first)
     tried = make_plain(cluster.applied_fix if is_applied_fix(cluster, first) else purpose.title)
-    main = find_main_change(events, _choose_lead)
+    drained = load_drained_nodes(first)
+    main = MainChange("Drain", drained) if drained else find_main_change(events, _choose_lead)
     if main is None:
         return CommandTitle(purpose.summary or _name_settings(cluster, first, events, tried))
-    title = _name_writes(main, is_drain=first.is_drain)
+    title = _name_writes(main)
     if purpose.summary:
         return CommandTitle(purpose.summary, purpose.finished_summary, title.awaited)
     return CommandTitle(f"Tried “{tried}”", fields=title.fields) if tried else title
@@ -173,13 +175,11 @@ def _name_objects(keys: Iterable[ObjectKey]) -> str:
     return f"{'budget' if kind == 'PodDisruptionBudget' else noun} {names[0]}"
 
 
-def _name_writes(main: MainChange, *, is_drain: bool) -> CommandTitle:
+def _name_writes(main: MainChange) -> CommandTitle:
     subject, kind = _name_objects(main.keys), main.keys[0][0]
     nodes = [("Node", "", name) for name in main.nodes if name]
-    if main.verb == "Drain" or (is_drain and (nodes or kind == "Node")):
-        drained = nodes or main.keys
-        names = _name_objects(drained)
-        return CommandTitle(f"Started a drain of {names}", f"Drained {names}", drained)
+    if main.verb == "Drain":
+        return CommandTitle(f"Started a drain of {subject}", f"Drained {subject}", main.keys)
     if main.verb == "Evict":
         return CommandTitle(f"Evicted {subject} from {_name_objects(nodes)}" if nodes else f"Evicted {subject}")
     others = set(main.others) - set(main.keys)

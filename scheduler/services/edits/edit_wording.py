@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import reduce
-from operator import or_
+from operator import attrgetter, or_
 from typing import Any, NamedTuple
 
 from django.db.models import Q, QuerySet
@@ -15,7 +15,7 @@ from scheduler.engine.admission.requests import guess_plural
 from scheduler.engine.events import parse_subject_key, read_termination
 from scheduler.engine.formatting import count, format_name, join_words
 from scheduler.engine.framework.cluster_event import FORCE_ACTIVATE
-from scheduler.engine.objects import ObjectKey, api_kind, get_kind, merge_patch
+from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES
 from scheduler.engine.objects.field_sets import remove_managers
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
@@ -26,6 +26,7 @@ from scheduler.services.edits.purposes import read_purpose
 from scheduler.services.writing.edit_marks import SETTING_EVENTS, is_applied_fix
 from scheduler.services.writing.merge import changed_paths
 from scheduler.store.cache import LRUCache
+from scheduler.what_if.edit_assessment import list_drained_nodes
 
 CHANGE_PROFILES = "Change profiles"
 KEEP_SETTINGS, RETRY = "Keep the settings", "Retry"
@@ -106,6 +107,7 @@ class MainChange:
 
 EditsKey = tuple[int, datetime, int, int]
 _changes: LRUCache[EditsKey, Change] = LRUCache(2_000)
+_drained_nodes: LRUCache[EditsKey, tuple[ObjectKey, ...]] = LRUCache(256)
 
 
 def identify_edits(cluster: Cluster, edits: Sequence[Edit]) -> EditsKey:
@@ -119,8 +121,15 @@ def describe_edit(cluster: Cluster, row: Edit) -> Change:
     if title := read_purpose(row).title:
         return change._replace(action=title, subject="", cordons=change.cordons or row.is_drain)
     if row.is_drain:
-        return change._replace(action="Drain", cordons=True)
+        return _describe_drain(cluster, row, change)
     return Change(_SETTLE) if row.outcome and not change.keys else change
+
+
+def _describe_drain(cluster: Cluster, row: Edit, change: Change) -> Change:
+    """Return the edit's `change` as a drain of all its nodes, including those that were cordoned before."""
+    nodes = _drained_nodes.get_or_create(identify_edits(cluster, [row]), lambda: load_drained_nodes(row))
+    subject = count(len(nodes), "Node") if nodes[1:] else nodes[0][2] if nodes else change.subject
+    return change._replace(action="Drain", subject=subject, cordons=True)
 
 
 def describe_command(cluster: Cluster, rows: Sequence[Edit]) -> Change:
@@ -199,28 +208,26 @@ def _choose_verb(row: Event) -> str:
 
 
 def _list_object_writes(rows: QuerySet[Event]) -> list[Event]:
+    """Return the writes in order. An object that becomes Terminating counts as deleted."""
     heads = list(rows.values("pk", "seq", "kind", "object_key"))
     objects = [Event(**head) for head in heads if head["kind"] in _VERBS]
     if not any(head["kind"] == "ObjectPatched" for head in heads):
         return objects
-    may_terminate = Q(object_key__startswith="Pod/") | Q(object_key__startswith="PersistentVolumeClaim/")
-    patches = rows.filter(may_terminate, kind="ObjectPatched")
-    for row in patches if not objects or objects[0].object_key.startswith("Node/") else ():
-        if read_termination(row.payload["patch"]):
-            objects.append(Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key))
-    if heads[0]["kind"] != "ObjectPatched":
+    may_evict = not objects or objects[0].object_key.startswith("Node/")
+    if not (may_evict or heads[0]["kind"] == "ObjectPatched" or objects[0].kind == "ObjectDeleted"):
         return objects
-    return _list_foreground_deletions(rows, heads[0]["object_key"]) or objects
+    own, caused = list[Event](), list[Event]()
+    for row in rows.filter(kind="ObjectPatched"):
+        if termination := read_termination(row.payload["patch"]):
+            deletion = Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key)
+            (caused if termination[0] else own).append(deletion)
+    return sorted([*objects, *own], key=attrgetter("seq")) + (caused if may_evict and not own else [])
 
 
-def _list_foreground_deletions(rows: QuerySet[Event], first_key: str) -> list[Event]:
-    """Return the workloads that stay Terminating after a command, if the events begin with one, as if deleted."""
-    kind = parse_subject_key(first_key)[0]
-    if not get_kind(kind).is_workload:
-        return []
-    patches = rows.filter(kind="ObjectPatched", object_key__startswith=f"{kind}/")
-    deleted = (row for row in patches if read_termination(row.payload["patch"]) == ("", ""))
-    return [Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key) for row in deleted]
+def load_drained_nodes(edit: Edit) -> tuple[ObjectKey, ...]:
+    """Return the nodes of the edit's drain, or none for another edit."""
+    events = store.events_between(edit.cluster_id, edit.first_seq - 1, edit.last_seq) if edit.is_drain else ()
+    return tuple(("Node", "", name) for name in list_drained_nodes(events))
 
 
 def _list_drained_nodes(rows: QuerySet[Event]) -> list[str]:

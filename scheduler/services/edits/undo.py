@@ -7,9 +7,11 @@ from typing import Any
 
 from scheduler import store
 from scheduler.analysis.stepping import is_same_instant
+from scheduler.analysis.stuck_pods import stops_held_pod
 from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY, NODE_READY, TAINT_EVICTION
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import read_final_phase, read_termination
+from scheduler.engine.formatting import list_some
 from scheduler.engine.objects.base import get_annotations
 from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER
 from scheduler.engine.objects.result_annotations import is_report
@@ -17,7 +19,7 @@ from scheduler.engine.scenario import DRAIN
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.models.edit import Edit
-from scheduler.services.edits.edit_wording import describe_edits
+from scheduler.services.edits.edit_wording import describe_edits, load_drained_nodes
 from scheduler.services.edits.helm_commands import is_helm_session
 from scheduler.services.edits.history import is_in_lineage
 from scheduler.services.resources.clusters import cluster_reset, describe_undo_conflict
@@ -131,7 +133,8 @@ def _iterate_run_actions(cluster_id: int, head: int) -> Iterator[Undoable]:
             if is_cut and row is rows[-1] and not first:
                 return
             if not row.actor.endswith(SCHEDULER_SUFFIX):  # it would do the same again at once
-                yield Undoable(_describe_command(cluster_id, parts) or _describe_action(row, rows), row.seq - 1, head)
+                text = _describe_command(cluster_id, parts) or (_describe_drain(row) if parts else "")
+                yield Undoable(text or _describe_action(row, rows), row.seq - 1, head)
                 first = False
             rows, unread_seq = [one for one in rows if one.seq < row.seq], row.seq - 1
         if is_cut or stretch.after < born:
@@ -192,6 +195,8 @@ def _starts_action(row: Event, earlier: Event | None, before: list[Event]) -> bo
         return bool(row.payload["reason"] == TAINT_EVICTION)
     if row.payload.get("has_stopped"):  # unless the clock moved for it, it went with its node or with other pods
         return earlier is None or earlier.at_us < row.at_us
+    if _ends_held_deletion(row, before):
+        return False
     played = earlier is not None and earlier.kind == "ScenarioStepPlayed" and not earlier.payload.get("refused")
     if termination := read_termination(row.payload.get("patch")):
         return not played and not termination[0]
@@ -261,6 +266,14 @@ def _follows_exit(row: Event, before: list[Event]) -> bool:
     return any(map(_is_exit, instant))
 
 
+def _ends_held_deletion(row: Event, before: list[Event]) -> bool:
+    """Return whether the event removes a Terminating claim, volume or namespace, as a pod that held it has gone."""
+    if row.kind != "ObjectDeleted" or row.object_key.partition("/")[0] not in (*BINDING, "ResourceClaim", "Namespace"):
+        return False
+    instant = takewhile(lambda earlier: earlier.at_us == row.at_us and earlier.kind != "ScenarioStepPlayed", before)
+    return any(earlier.payload.get("has_stopped") or earlier.payload.get("cause") == "evicted" for earlier in instant)
+
+
 def _is_exit(row: Event) -> bool:
     return row.object_key.startswith("Pod/") and bool(read_final_phase(row.payload.get("patch")))
 
@@ -294,6 +307,15 @@ def _describe_command(cluster_id: int, parts: Sequence[Edit | EditMark]) -> str:
     return f"the edit “{describe_edits(cluster_id, list(edits)).title}”"
 
 
+def _describe_drain(first: Event) -> str:
+    """Name the edit that begins with this event if it is a drain that had no node to cordon. Otherwise return ""."""
+    if first.kind == "ObjectUpdated" or not (first.kind.startswith("Drain") or first.object_key.startswith("Pod/")):
+        return ""
+    edit = Edit.objects.filter(cluster_id=first.cluster_id, first_seq=first.seq).first()
+    names = list_some(key[2] for key in load_drained_nodes(edit)) if edit else ""
+    return names and f"the drain of {names}"
+
+
 def _describe_action(row: Event, rows: list[Event]) -> str:
     if row.kind == "PodUnqueued":  # the pod's next event says why
         following = [later for later in rows if later.seq > row.seq and later.object_key == row.object_key]
@@ -301,7 +323,7 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
     by = f" by {row.actor}" if row.actor and row.kind in OBJECTS else ""
     kind, _, name = row.object_key.partition("/")
     name = name.removeprefix("/")
-    if row.payload.get("has_stopped"):
+    if row.payload.get("has_stopped") or (_is_exit(row) and stops_held_pod(row.payload["patch"])):
         return f"Pod {name} stopped"
     if _is_exit(row):
         return f"Pod {name} ended"
@@ -312,6 +334,7 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
         return f"{kind} {name} {done}{by}"
     if row.cycle is not None and row.kind != "PhaseReached":
         return _describe_cycle(row, rows)
+    node = row.payload.get("node") or row.payload.get("finished")
     texts = {
         "Reconciled": f"the reconcile of {kind} {name}",
         "ObjectPatched": f"Pod {name} ready" if kind == "Pod" else f"a change to {kind} {name}",
@@ -324,7 +347,7 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
         "EventRecorded": f"the eviction of Pod {name}" if row.payload.get("reason") == TAINT_EVICTION else "",
         "NodesChecked": "the check of unready nodes",
         "DrainRetried": f"the retry of the drain of {row.payload.get('node')}",
-        "DrainContinued": f"the drain of {row.payload.get('node') or row.payload.get('finished')}",
+        "DrainContinued": f"the {'start' if row.payload.get('node') else 'end'} of the drain of {node}",
         "ClockAdvanced": "the clock advance",
     }
     moved = BY_TIMER | BY_HAND

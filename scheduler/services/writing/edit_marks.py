@@ -22,7 +22,7 @@ _Journal = Sequence[tuple[Command, Sequence[Event]]]
 _LOGGED = ("manifest", "steps", "configuration", "settings")
 SETTING_EVENTS = ("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled", "TieWinnerChosen")
 """The kinds of event by which a user changes something other than an object."""
-_CHANGES = frozenset({"ObjectAdded", "ObjectUpdated", "ObjectDeleted", *SETTING_EVENTS})
+_CHANGES = frozenset({"ObjectAdded", "ObjectUpdated", "ObjectDeleted", "DrainQueued", "DrainBlocked", *SETTING_EVENTS})
 
 
 def get_snapshot_seq(cluster: Cluster) -> int:
@@ -108,7 +108,7 @@ def are_inert(events: Sequence[Event], cluster_id: int | None = None) -> bool:
 
 
 def is_change(event: Event) -> bool:
-    """Return whether the event changes an object or a setting, and so makes its command an edit."""
+    """Return whether the event changes an object or a setting or begins a drain, and so makes its command an edit."""
     return event.kind in _CHANGES or _starts_termination(event)
 
 

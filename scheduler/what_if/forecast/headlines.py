@@ -85,6 +85,12 @@ def describe_overdue(owners: Sequence[ObjectKey], tense: Tense) -> str:
     return f"the {noun} of {list_objects(owners, 2)} {verb} {deadlines}" if owners else ""
 
 
+def describe_data_loss(table: Table, tense: Tense) -> str:
+    """Return the clause about the emptyDir data that is lost, or ""."""
+    pods = list_objects(table.erased) if len(table.erased) == 1 else count(len(table.erased), "pod")
+    return f"the emptyDir data of {pods} {tense.inflect('be')} **lost**" if table.erased else ""
+
+
 def describe_rest(table: Table, tense: Tense) -> str:
     """Return the clause of a table without a group."""
     rows = [row for row in table.rows if row.rank is not Rank.DELETED]

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple, Protocol, cast
 
+from scheduler.analysis.stuck_pods import stops_held_pod
 from scheduler.analysis.workloads import find_pod_controller, find_top_owner
 from scheduler.engine.events import (
     CycleFinished,
@@ -87,6 +88,8 @@ class PodLives:
                 self._note_deletion(change, _Deletion(change.cause, change.by, event.at_us, event.seq))
             case ObjectPatched(object_kind="Pod") if termination := read_termination(change.patch):
                 self._note_deletion(change, _Deletion(*termination, event.at_us, event.seq))
+            case ObjectPatched(object_kind="Pod") if stops_held_pod(change.patch):
+                pass  # its deletion began earlier, and it has not failed
             case ObjectPatched(object_kind="Pod") if read_final_phase(change.patch):
                 self._note_deletion(change, _Deletion("completed", "", event.at_us, event.seq))
                 if read_final_phase(change.patch) == "Failed":

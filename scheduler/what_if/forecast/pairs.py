@@ -10,14 +10,21 @@ from scheduler.analysis.health import Health
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_others_pods, list_own_schedulers
 from scheduler.analysis.stepping import LoadFacts
 from scheduler.analysis.workloads import summarize_workload
-from scheduler.engine.events import Event, ObjectDeleted
+from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.what_if.admission.reviews import has_reviewers
 from scheduler.what_if.downtime import find_node_failures, record_downtime
-from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
+from scheduler.what_if.edit_assessment import (
+    TIES,
+    EditAssessment,
+    Unsimulated,
+    get_written_key,
+    plans_drains,
+    read_deletion,
+)
 from scheduler.what_if.forecast.differences import LOSS_CAUSES, Differences
 from scheduler.what_if.forecast.runs import ForecastRun, UneditedBaseline
 from scheduler.what_if.result import FAILING, WorkloadResult, decide_verdict
@@ -99,6 +106,8 @@ class RunPair:
             self.without.replay(edit.shared)
             self.baseline = UneditedBaseline(self.without)
             runs.append(self.without)
+        if edit.drains or plans_drains(edit.changes):
+            self.edited.readiness = []
         self.edited.replay(edit.history)
         self.assessment = EditAssessment(self.baseline, self.edited, edit.changes, edit.stuck, edit.drains)
         self.assessment.note_changes()
@@ -160,7 +169,7 @@ class RunPair:
         run, state, assessment = self.edited, self.edited.after, self.assessment
         run.subtract(self.without, self.differences.own_lives)
         state.ignored_workloads = self.baseline.state.ignored_workloads
-        deletions = (event.happening for event in run.events if isinstance(event.happening, ObjectDeleted))
+        deletions = filter(None, map(read_deletion, run.events))
         wanted = (deletion for deletion in deletions if deletion.cause in ("", "namespace deleted"))
         assessment.deleted |= {get_written_key(deletion) for deletion in wanted if deletion.object_kind != "Node"}
         for key in self.differences.starved:  # the other run's end does not show the pods that have finished

@@ -9,6 +9,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import (
     age,
     count,
+    list_names,
     list_objects,
 )
 from scheduler.engine.objects.base import get_key
@@ -26,9 +27,28 @@ _LONG_WAIT_US = 10 * SECOND_US  # the longest backoff
 
 def list_remarks(pair: RunPair, tense: Tense) -> list[str]:
     """Return clauses about what the table's rows do not show."""
-    describers = _describe_broken_rules, _describe_budgets, _describe_autoscalers, _describe_duration, _describe_waits
+    describers = (
+        _describe_unreached_nodes,
+        _describe_broken_rules,
+        _describe_risks,
+        _describe_budgets,
+        _describe_autoscalers,
+        _describe_duration,
+        _describe_waits,
+    )
     clauses = (clause for describe in describers for clause in describe(pair, tense))
     return list(filter(None, [describe_overdue(get_table(pair).overdue, tense), *clauses]))
+
+
+def _describe_unreached_nodes(pair: RunPair, tense: Tense) -> Iterator[str]:
+    if names := list_names(pair.assessment.unreached_nodes):
+        yield f"the drain {'did' if tense is Tense.PAST else 'would'} not get to {names}"
+
+
+def _describe_risks(pair: RunPair, tense: Tense) -> Iterator[str]:
+    """Yield the workloads that a drain takes down if their new pods start as slowly as real ones may."""
+    if owners := [row.owner for row in get_table(pair).rows if row.is_at_risk]:
+        yield f"{list_objects(owners)} can be down until a new pod starts"
 
 
 def _describe_broken_rules(pair: RunPair, tense: Tense) -> Iterator[str]:

@@ -14,14 +14,15 @@ from scheduler.analysis.health import Health
 from scheduler.analysis.lives.causes import describe_eviction
 from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.partial_gangs import discount_gangs
-from scheduler.analysis.stuck_pods import explain_stuck_pods, list_stuck_deletions
+from scheduler.analysis.stuck_pods import explain_held_objects, explain_stuck_pods, list_stuck_deletions
 from scheduler.analysis.workload_changes import WorkloadChange
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, list_short_workloads, summarize_workloads
 from scheduler.engine.formatting import join_sentences, list_some
 from scheduler.engine.objects import Node, ObjectKey
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import is_active
+from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.simulation.fork import fork
+from scheduler.engine.state.evictions import list_empty_dirs
 from scheduler.engine.state.node_conditions import measure_toleration
 from scheduler.what_if.assessment import MAX_DOUBTED, explain_stateful_loss, find_shortfall
 from scheduler.what_if.autoscalers import judge_no_node
@@ -83,6 +84,7 @@ class Row:
     is_harmed: bool = False
     is_unseen: bool = False  # whether it fails only in a real cluster
     is_interrupted: bool = False  # whether it has no ready pod for a while
+    is_at_risk: bool = False  # whether it has none unless its new pods start soon enough
     has_failed: bool = False
     down_seconds: int = 0  # of an interruption, until a new pod has a node
     recovers: bool = False  # whether it lacks some of its pods for a while; only a forecast knows
@@ -106,11 +108,12 @@ class Table:
     rows: list[Row]  # the worst first
     ends: dict[str, NodeEnd]  # the nodes that differ
     short: int  # all workloads that end short of pods, whatever the cause
-    stuck: str = ""  # a clause about the deleted pods that stay Terminating
+    stuck: str = ""  # a clause about the deleted objects that stay Terminating
     requeued: Sequence[ObjectKey] = ()  # the pods that get another attempt because of the change, and stay Pending
     covers: Sequence[Cover] = ()  # of the new or changed policies, if there is no row
     broken_rules: Sequence[BrokenRule] = ()  # the required ones that do not hold at the end
     overdue: Sequence[ObjectKey] = ()  # the rows' owners whose rollouts pass their progress deadlines on the way
+    erased: Sequence[ObjectKey] = ()  # the pods whose emptyDir data is lost on drained or deleted nodes
 
 
 _tables: WeakKeyDictionary[RunPair, Table] = WeakKeyDictionary()
@@ -166,6 +169,7 @@ class TableBuilder:
         self._ends = compare_nodes(old, self._state)
         self._stuck = list_stuck_deletions(old, self._state)
         self._looping = find_looping_owners(self._state)
+        self._erased: list[ObjectKey] = []
         self.rows: dict[ObjectKey, Row] = {}
         for name, end in sorted(self._ends.items()):
             for sign, counts in ((-1, end.lost), (1, end.gained)):
@@ -187,6 +191,7 @@ class TableBuilder:
         disrupted = defaultdict[tuple[ObjectKey, str | None], list[PodLife]](list)
         for life in differences.own_lives:
             disrupted[life.owner, life.cause].append(life)
+        self._erased = sorted(get_key("Pod", life.pod) for life in differences.own_lives if self._loses_data(life))
         written, replaced = set(edited), Counter(life.owner for life in differences.own_lives if _is_replaced(life))
         for effect in effects:
             row = self.get_row(effect.owner)
@@ -199,6 +204,13 @@ class TableBuilder:
             if effect.fate is Fate.DELETED and row.edited is None and row.owner in written:
                 row.rank = Rank.DELETED
             self._explain_disruption(row, disrupted)
+
+    def _loses_data(self, life: PodLife) -> bool:
+        """Return whether a pod with an emptyDir volume leaves a node that is drained or deleted."""
+        if life.cause != "evicted" or not list_empty_dirs(life.pod) or is_node_bound(life.pod):
+            return False
+        node = cast(Node | None, self._state.cluster.get("Node", "", life.node))
+        return node is None or bool(node.spec.unschedulable)
 
     def _explain_disruption(self, row: Row, disrupted: Mapping[tuple[ObjectKey, str | None], list[PodLife]]) -> None:
         if row.rank is Rank.PREEMPTED:
@@ -229,7 +241,10 @@ class TableBuilder:
             row.reason = join_sentences(row.reason if is_preempted else "", describe_cause(workload))
             row.explanation = explain_fit_errors(workload.explanation) if workload.reason else ""
         elif workload.down_seconds is not None and len(workload.controllers) <= 1:
-            self.add_downtime(workload.key, workload.down_seconds)
+            if workload.may_stay_up:
+                self.get_row(workload.key).is_at_risk = True
+            else:
+                self.add_downtime(workload.key, workload.down_seconds)
         elif workload.status == "recovers" and workload.key in self.rows:
             self.rows[workload.key].recovers = workload.after <= workload.before and not workload.is_short
         if workload.status == "unknown":
@@ -270,12 +285,13 @@ class TableBuilder:
         rows = sorted((row for row in self.rows.values() if not self._only_changes_owner(row)), key=_order_row)
         short = len(list_short_workloads(self._new.values())) if any(row.is_harmed for row in rows) else 0
         stuck = explain_stuck_pods(self._state, self._stuck) if self._stuck else ""
+        stuck = stuck or explain_held_objects(self._old_state, self._state)
         requeued = filter(None, map(self._state.pod, sorted(self._requeued)))
         waiting = [get_key("Pod", pod) for pod in requeued if not pod.node_name]
         covers = [] if rows or waiting else list_covers(self._old_state, self._state, written)
         broken = list_broken_rules(self._old_state, self._state, self._old, self._new, self.rows)
         overdue = sorted(self._lives.overdue & self.rows.keys())
-        return Table(rows, self._ends, short, stuck, waiting, covers, broken, overdue)
+        return Table(rows, self._ends, short, stuck, waiting, covers, broken, overdue, self._erased)
 
     def _only_changes_owner(self, row: Row) -> bool:
         """Return whether one run lacks the owner, but has all its pods in place, as after `--cascade=orphan`."""

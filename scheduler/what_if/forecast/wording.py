@@ -19,7 +19,13 @@ from scheduler.engine.formatting import (
 )
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.edit_outcome import EditOutcome, has_only, judge_outcome, list_caveat_texts, list_unknowns
-from scheduler.what_if.forecast.headlines import describe_covers, describe_rest, describe_rows, order_groups
+from scheduler.what_if.forecast.headlines import (
+    describe_covers,
+    describe_data_loss,
+    describe_rest,
+    describe_rows,
+    order_groups,
+)
 from scheduler.what_if.forecast.node_ends import list_bindings
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.remarks import describe_context, list_remarks
@@ -29,6 +35,7 @@ from scheduler.what_if.result import describe_launches
 from scheduler.what_if.tense import Tense
 
 _MAX_KEPT_CAUSES = 60  # of each kind; an outcome is stored with its edit
+_MAX_ERASED = 10
 _INCOMPLETE_INPUT = "The effect is unknown: the simulation lacks part of this cluster."
 
 
@@ -89,9 +96,15 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
             launches = ""
         if claims := pair.assessment.deleted_claims:
             heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
+        if table.erased:
+            heading += f", and {describe_data_loss(table, tense)}"
         if result.verdict == "unknown":
             heading += _name_gates(pair) or _describe_doubt(pair)
         heading += "."
+    if table.erased[1:]:  # the heading only counts them
+        clauses.append(
+            f"the pods with emptyDir data {tense.inflect('be', 2)} {list_objects(table.erased, _MAX_ERASED)}"
+        )
     clauses += [table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     return heading, join_sentences(*list_causes(pair), *caveats, *others)
@@ -132,7 +145,9 @@ def _write_reason(pair: RunPair) -> str:
     """Return the sentences that explain the heading, or "" if it needs none, or its subjects have different causes."""
     groups = order_groups(get_table(pair), pair.targets)
     if pair.result.verdict == "unknown":
-        return list_caveat_texts(pair.result)[0] if groups and not _name_gates(pair) else ""
+        if not groups:  # the heading has the doubt
+            return get_table(pair).stuck and f"{capitalize(get_table(pair).stuck)}."
+        return "" if _name_gates(pair) else list_caveat_texts(pair.result)[0]
     if pair.result.verdict == "ok":
         remarks = get_table(pair).stuck, *list_remarks(pair, Tense.CONDITIONAL)
         return next((f"{capitalize(remark)}." for remark in remarks if remark), "")
