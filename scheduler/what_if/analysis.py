@@ -5,7 +5,6 @@
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import partial
 from itertools import chain
 from typing import TypeAlias
 
@@ -23,7 +22,7 @@ from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.what_if import drain, outage, profile, scale_up
 from scheduler.what_if.assessment import TaskResult, list_all_workloads, list_existing_problems
 from scheduler.what_if.assumptions import assume_pod_starts
-from scheduler.what_if.baseline import QUICK_SEEDS, Baseline
+from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.deleted_claims import mention_deleted_claims
 from scheduler.what_if.fixing.search import add_fixes
 from scheduler.what_if.headings import mention_omissions, mention_quiet_pool
@@ -150,8 +149,7 @@ class Analysis:
             result = msgspec.structs.replace(result, workloads=merge_by_owner(result.workloads))
             by_target.setdefault(task.target, []).append((task, result))
         groups = [sorted(group, key=lambda part: part[0].seed) for group in by_target.values()]
-        merge = partial(_merge_seeds, varies_stops=self.question.kind == "apply" and self.simulation.has_grace_periods)
-        parts = list(chain(*groups) if self._solver.combines_seeds else map(merge, groups))
+        parts = list(chain(*groups) if self._solver.combines_seeds else map(_merge_seeds, groups))
         if self._get_baseline(0).run.stop:
             task, result = parts[0]
         else:
@@ -254,7 +252,7 @@ class Analysis:
             yield assume_pod_starts(has_grace_periods=baseline.source.has_grace_periods)
 
 
-def _merge_seeds(runs: Sequence[tuple[Task, Result]], *, varies_stops: bool) -> tuple[Task, Result]:
+def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
     """Merge one target's results over all seeds. The worst wins, because the real scheduler may break ties that way."""
     task, result = min(
         runs, key=lambda run: (VERDICTS.index(run[1].verdict), run[1].budgets_hold, -len(run[1].launches))
@@ -263,9 +261,6 @@ def _merge_seeds(runs: Sequence[tuple[Task, Result]], *, varies_stops: bool) -> 
     result.seeds = result.seeds or [one.verdict for _, one in runs]
     if len(verdicts := Counter(result.seeds)) > 1:
         result.depends_on_ties, tried = True, count(len(result.seeds), "seed")
-        outcomes = {(task.seed in QUICK_SEEDS, one.verdict) for task, one in runs}
-        is_timing = varies_stops and len(runs) > max(QUICK_SEEDS) and len(outcomes) == 2
-        cause = "how soon deleted pods stop" if is_timing else "ties or ordering"
-        ties = f"It depends on {cause}: this is the verdict in {verdicts[result.verdict]} of {tried}."
+        ties = f"It depends on ties or ordering: this is the verdict in {verdicts[result.verdict]} of {tried}."
         result.extend_summary(ties)
     return task, result

@@ -51,7 +51,7 @@ LARGE_PODS = 2_000
 """Above this, work is batched: cycles take no virtual time, and nodes are drained or evicted in groups."""
 BASE_STEPS, STEPS_PER_POD = 50_000, 20
 NO_AUTOSCALER = AutoscalerInputs(no_autoscaler=True)
-QUICK_SEEDS = (2, 4)
+_QUICK_SEEDS = (2, 4)
 """With these, a release's old pods stop at once, as many do. With the others, they use their whole grace period."""
 _COUNTING_PLUGINS = ("PodTopologySpread", "InterPodAffinity")
 _LIMITING_KINDS = ("PodDisruptionBudget", "ResourceQuota", "LimitRange", "CSINode")
@@ -125,10 +125,10 @@ class Baseline:
         return {key: caveat.text for key, caveat in self.workload_caveats.items()}
 
     def start_run(self, stage: str, seed: int = 0, *, varies_stops: bool = False) -> Run:
-        """Return a run from the settled state. With `varies_stops`, deleted pods stop at once for `QUICK_SEEDS`."""
+        """Return a run from the settled state. With `varies_stops`, deleted pods stop at once for some seeds."""
         run = Run(self.state, max_steps=self.max_steps, seed=seed, progress=self.progress, stage=stage)
         run.hopeless, run.known_failures = self.pending, self._known_failures
-        if varies_stops and seed in QUICK_SEEDS and run.after.has_grace_periods:
+        if varies_stops and seed in _QUICK_SEEDS and run.after.has_grace_periods:
             run.after.settings = replace(run.after.settings, grace_periods=False)
         return run
 

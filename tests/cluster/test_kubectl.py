@@ -25,7 +25,7 @@ SAMPLE += ["finished-job", "job-fields"]
 SAMPLE += ["same-name", "controller-events", "events-api", "stored-kinds", "definitions"]
 SAMPLE += ["server-side", "server-side-conflicts", "explain", "bound-replicas"]
 SAMPLE += ["set-upgrade", "progress-deadline", "proxy", "hand-made-volume", "revision-defaults"]
-SAMPLE += ["kept-default", "empty-budget", "reused-revision"]
+SAMPLE += ["kept-default", "empty-budget", "reused-revision", "finalizers"]
 NAMES = sorted(path.stem for path in LABS.glob("*.txt")) if IS_FULL else SAMPLE
 DRAINS = list(DRAIN_CASES) if IS_FULL else ["healthy", "cordoned", "budgeted", "lost"]
 URGENT = """kubectl run urgent --image=app --override-type=strategic --overrides='{"spec": {"schedulerName": "mine",

@@ -232,3 +232,41 @@ def test_a_surge_upgrade_says_which_downtime_is_certain():
 def test_a_long_grace_period_is_awaited_unless_it_is_endless(seconds, verdict, text):
     result = drain(*running(deployment("web", 2, terminationGracePeriodSeconds=seconds), "n1", "n2"))
     assert (result.verdict, text in " ".join([result.summary, *result.unknowns])) == (verdict, True)
+
+
+def test_the_pod_of_another_groups_daemon_set_is_evicted():
+    agent = pod("agent", "n1", owner=("apps.kruise.io/v1alpha1", "DaemonSet", "agent"), **SCRATCH)
+    assert [(blocker.name, blocker.node) for blocker in drain(agent).blockers] == [("agent", "n1")]
+    result = drain(agent, delete_emptydir_data=True)
+    assert (result.verdict, find(result, "agent").after, result.pictures.undrained) == ("ok", 1, {})
+
+
+@pytest.mark.parametrize(("is_listed", "verdict"), [(True, "fails"), (False, "ok")])
+def test_the_pod_of_a_daemon_set_that_is_gone_needs_force(is_listed, verdict):
+    served = {"metadata": {"uid": "a15468b0-5872-4b9a-82df-bd56b452386d", "creationTimestamp": "2020-01-01T00:00:00Z"}}
+    other = merge_patch(workload("DaemonSet", "other", nodeSelector={"no": "node"}), served)
+    result = drain(pod("agent", "n1", owner=("apps/v1", "DaemonSet", "agent")), *[other] * is_listed)
+    assert (result.verdict, "unmanaged-pod" in {caveat.code for caveat in result.caveats}) == (verdict, is_listed)
+
+
+def test_a_finalizer_is_assumed_to_go_and_doubted():
+    *web, replica = running(deployment("web", 1), "n1")
+    result = drain(*web, merge_patch(replica, {"metadata": {"finalizers": ["example.com/hold"]}}))
+    assert (result.verdict, result.blockers, len(result.moves)) == ("unknown", [], 1)
+    assert "finalizer example.com/hold" in result.unknowns[0]
+
+
+def test_every_blocked_node_is_named():
+    objects = [*running(deployment("db", 1), "a"), *running(deployment("api", 1), "c")]
+    result = drain_in_turn([*objects, budget("db", minAvailable=1), budget("api", minAvailable=1), *build_web("b")])
+    assert ({blocker.node for blocker in result.blockers}, len(result.moves)) == ({"a", "c"}, 1)
+
+
+def test_scale_down_reports_the_downtime_of_its_drain():
+    objects = [*(node(name, labels={"pool": "web"}) for name in "abc"), *build_web("a", "b")]
+    objects += running(deployment("big", 1, "3"), "c")
+    plan = ask(objects, "scale-down")
+    assert (plan.verdict, sorted(plan.nodes_removed)) == ("ok", ["a", "b"])
+    assert "can take default/web down" in plan.summary
+    assert find(plan, "web").may_stay_up
+    assert find(ask(objects, "drain", nodes=("a", "b")), "web").may_stay_up

@@ -4,10 +4,13 @@ from copy import deepcopy
 
 import pytest
 
+from scheduler.what_if.analysis import Analysis
+from scheduler.what_if.question import Question
+from scheduler.what_if.solver import Task
 from tests.diagnosis.subset_cases import NODES as SITES
 from tests.diagnosis.subset_cases import build_united, get_workload_spec
 from tests.engine.workload_world import a_united_deployment
-from tests.what_if.asking import ask, find
+from tests.what_if.asking import ask, find, load, read
 from tests.what_if.manifests import apart, deployment, node, pod, priority_class, rolling, running, workload
 
 NODES = [node("a", cpu=2), node("b", cpu=2)]
@@ -137,3 +140,14 @@ def test_a_surge_pod_that_waits_for_the_old_one_is_not_outdated():
     old, new = (workload("DaemonSet", "db", None, "2", fields, image=image) for image in "ab")
     result = ask([*NODES, old], "apply", [new])
     assert (result.verdict, "old template" in find(result, "db").cause) == ("fails", False)
+
+
+def test_an_old_pod_holds_its_room_so_that_its_replacement_preempts():
+    def build_web(image):
+        return deployment("web", 1, "2", image=image, fields=rolling(0, 1), **HIGH)
+
+    objects = [node("a"), priority_class("high", 1000), *running(build_web("app:1"), "a"), pod("bare", "a", "2")]
+    result = ask(objects, "apply", [build_web("app:2")])
+    assert (result.verdict, [move.pod for move in result.preempted]) == ("fails", ["default/bare"])
+    analysis = Analysis(load(objects), Question("apply", read([build_web("app:2")])))
+    assert [analysis.run(Task(seed=seed)).result.verdict for seed in (1, 2)] == ["fails", "ok"]  # 2 stops at once

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.objects.pods import is_stopping, uid_of
 from scheduler.engine.queue.entry import IN_FLIGHT, PLACES, QueuedPod
+from scheduler.engine.state.finalizers import has_stopped
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
@@ -115,7 +116,8 @@ def _check_no_overdue_steps(state: SimulationState) -> None:
 
 def _check_node_timers(state: SimulationState) -> None:
     timers = state.node_timers
-    stopping = {key for key, pod in state.pods.items() if is_stopping(pod) and not is_cut_off(state, pod)}
+    deleted = (pod for pod in state.pods.values() if is_stopping(pod) and not has_stopped(pod))
+    stopping = {pod.key for pod in deleted if not is_cut_off(state, pod)}
     assert stopping == set(timers.stops), "the stopping pods and their timers differ"
     assert state.pods.keys() >= {*timers.evictions, *timers.repeating}, "a pod that is gone awaits its eviction"
 

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.objects.described import has_unknown_owner, is_unmanaged
-from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER, is_daemon, is_node_bound, is_static, is_stopping
+from scheduler.engine.objects.pods import COPIED, LEFT_TO_CONTROLLER, is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
     get_current_status,
@@ -52,11 +52,15 @@ def list_empty_dirs(pod: Pod) -> list[str]:
 
 
 def is_skipped_by_drain(state: SimulationState, pod: Pod) -> bool:
-    """Return whether this is a static pod, or that of a DaemonSet of `apps/v1` which may exist."""
+    """Return whether this is a static pod, or that of a DaemonSet of `apps/v1` which may exist.
+
+    The copy that has replaced the evicted pod of another DaemonSet stays too.
+    """
     if not is_node_bound(pod):
         return False
-    owner = controller_of(pod)
-    return is_static(pod) or not (owner is None or is_missing(state, *owner) or has_deleted_controller(state, pod))
+    if (owner := controller_of(pod)) is None:
+        return is_static(pod) or COPIED in pod.annotations
+    return not (is_missing(state, *owner) or has_deleted_controller(state, pod))
 
 
 def needs_force(state: SimulationState, pod: Pod) -> bool:

@@ -44,11 +44,9 @@ def mark_held(state: SimulationState, kind: str, found: KubernetesObject, cause:
     fields: dict[str, Any] = {"metadata": metadata}
     if kind == "Namespace":
         fields["status"] = {"phase": "Terminating"}
-    elif isinstance(found, Pod):
+    else:
         metadata["deletionGracePeriodSeconds"] = 0
-        if found.node_name and not found.is_finished:
-            fields |= build_condition_patch(
-                found, PodCondition("Ready", "False", "PodFailed", last_transition_time=now)
-            )
-            fields["status"]["phase"] = "Failed"
+    if isinstance(found, Pod) and found.node_name and not found.is_finished:
+        fields |= build_condition_patch(found, PodCondition("Ready", "False", "PodFailed", last_transition_time=now))
+        fields["status"]["phase"] = "Failed"
     patch(state, kind, found, fields)

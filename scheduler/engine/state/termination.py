@@ -24,6 +24,7 @@ from scheduler.engine.objects.pods import (
     build_condition_patch,
     is_active,
     is_node_bound,
+    is_static,
     is_stopping,
 )
 from scheduler.engine.state import objects
@@ -31,7 +32,7 @@ from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.evictions import plan_replacement
 from scheduler.engine.state.finalizers import has_stopped
 from scheduler.engine.state.job_failures import count_job_failure
-from scheduler.engine.state.node_conditions import is_out_of_service
+from scheduler.engine.state.node_conditions import is_out_of_service, measure_toleration
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import explain_copy_refusal
@@ -185,9 +186,14 @@ def remove_stopped_pod(state: SimulationState, pod: Pod) -> None:
 def _copy_for_requeue(state: SimulationState, pod: Pod, cause: str = "evicted") -> Manifest | None:
     """Return the manifest with which a pod comes back if its controller is not simulated, or else None."""
     is_displaced = cause == "evicted" or (cause == "preempted" and find_pod_operator(pod))
-    if not is_displaced or is_node_bound(pod) or plan_replacement(state, pod).fate != "requeued":
+    if not is_displaced or plan_replacement(state, pod).fate != "requeued":
         return None
-    return _copy_pod(state, pod)
+    if not is_node_bound(pod):
+        return _copy_pod(state, pod)
+    node = get_pod_node(state, pod)
+    if is_static(pod) or controller_of(pod) or node is None or measure_toleration(pod, node.taints) is not None:
+        return None
+    return merge_patch(_copy_pod(state, pod), {"spec": {"nodeName": node.name}})  # of another group's DaemonSet
 
 
 def _copy_pod(state: SimulationState, pod: Pod) -> Manifest:
