@@ -10,7 +10,6 @@ from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
 from scheduler.models.objects import ObjectModel
 from scheduler.models.transactions import write_atomically
@@ -39,7 +38,7 @@ class _AlreadyExists(ObjectModified, IntegrityError):  # noqa: N818
 
 def create_cluster(cluster: Cluster) -> None:
     try:
-        save_empty_cluster(cluster, Settings(controllers=True, keyed_draws=True), _ACTOR)
+        save_empty_cluster(cluster, _ACTOR)
     except Refused as error:
         raise _AlreadyExists(str(error)) from None
 

@@ -1,16 +1,13 @@
 """Creates, deletes and resets clusters."""
 
-import time
 from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypedDict, Unpack
 
-import msgspec
 from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 
 from scheduler import store
-from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import LoadScenario
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
@@ -25,6 +22,7 @@ from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
 from scheduler.models.transactions import defer_until_commit, write_atomically
 from scheduler.services.writing.actors import SCHEDULER_SUFFIX
+from scheduler.services.writing.beginning import create_simulation
 from scheduler.services.writing.commit import Committed, record_new_cluster, write
 from scheduler.services.writing.notifications import publish
 from scheduler.services.writing.past import load_settled_state
@@ -38,10 +36,7 @@ BeforeCommit = Callable[[Cluster, Simulation], None]
 
 
 class InitialOptions(TypedDict, total=False):
-    """The initial options of a new cluster. `start_us` is its virtual start time, or None for the current time.
-
-    It uses grace periods unless `settings` turns them off.
-    """
+    """The initial options of a new cluster. `start_us` is its virtual start time, or None for the current time."""
 
     seed: int
     start_us: int | None
@@ -63,6 +58,7 @@ def cluster_create(
     prepared: bool = False,
     before_commit: BeforeCommit | None = None,
     is_demo: bool = False,
+    is_empty: bool | None = None,
     scenario: ScenarioFile | None = None,
     **beginning: Unpack[InitialOptions],
 ) -> Cluster:
@@ -76,11 +72,13 @@ def cluster_create(
     one at a time and are not copied. An exception from `before_commit` rolls everything back.
 
     `scenario` is part of the initial state, so it survives a reset. It can patch only objects that it adds.
+    `is_empty` is that of `create_simulation`, and by default whether there are no manifests.
     """
     report_progress = progress or (lambda stage, done, total: None)
     cluster = validate_cluster(Cluster(name=name, description=description, speed=speed, is_demo=is_demo), replace)
-    staging = Staging(*_create_simulation(name, **beginning), actor)
     given = manifests if prepared and isinstance(manifests, Collection) else list(manifests)
+    is_empty = not given if is_empty is None else is_empty
+    staging = Staging(*create_simulation(name, is_empty=is_empty, **beginning), actor)
     _add_all(staging, Admission(staging.simulation, prepared), given, on_invalid, report_progress)
     if scenario is not None:
         steps = plan_steps(scenario, staging.simulation, stored=lambda key: None)
@@ -90,27 +88,11 @@ def cluster_create(
     return cluster
 
 
-def save_empty_cluster(cluster: Cluster, settings: Settings, actor: str) -> None:
+def save_empty_cluster(cluster: Cluster, actor: str) -> None:
     """Store an unsaved cluster with its first event. Raises `Invalid`, and `Refused` if its name is taken."""
     validate_cluster(cluster)
-    staging = Staging(*_create_simulation(cluster.name, settings=settings), actor)
+    staging = Staging(*create_simulation(cluster.name), actor)
     _save(cluster, staging, lambda stage, done, total: None, replace=False, before_commit=None)
-
-
-def _create_simulation(
-    name: str,
-    seed: int = 1,
-    start_us: int | None = None,
-    configuration: dict[str, Any] | None = None,
-    settings: Settings | None = None,
-    own_schedulers: Collection[str] = (),
-) -> tuple[Simulation, list[Happened]]:
-    now = int(time.time()) * SECOND_US if start_us is None else start_us  # backoff ends on whole seconds
-    settings = settings or Settings()
-    if own_schedulers:
-        settings = settings.replace_own_schedulers(own_schedulers)
-    fields = {"grace_periods": True} | msgspec.to_builtins(settings)
-    return Simulation.create(name, seed, now, configuration or {}, fields)
 
 
 def cluster_delete(cluster_id: int) -> None:

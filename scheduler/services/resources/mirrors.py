@@ -33,7 +33,13 @@ def create_mirror(name: str, context: str, *, managed: bool = False, replace: bo
 
     description = f"Mirror of {context}"[:200]
     cluster = cluster_create(
-        name, description=description, start_us=WALL_CLOCK, replace=replace, actor=actor, before_commit=add_mirror
+        name,
+        description=description,
+        start_us=WALL_CLOCK,
+        is_empty=False,
+        replace=replace,
+        actor=actor,
+        before_commit=add_mirror,
     )
     return Mirror.objects.get(cluster=cluster)
 

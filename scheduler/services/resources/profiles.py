@@ -38,8 +38,8 @@ def profile_change(
         wanted = settings and settings.replace_coverage(
             simulation.settings.get_coverage().merge(settings.get_coverage())
         )
-        if wanted and simulation.settings.has_node_lifecycle:
-            wanted = wanted.default_grace_periods(simulation.has_grace_periods)
+        if wanted and wanted.grace_periods is msgspec.UNSET:
+            wanted = msgspec.structs.replace(wanted, grace_periods=simulation.settings.grace_periods)
         if wanted and wanted.keyed_draws is msgspec.UNSET:
             wanted = wanted.switch_keyed_draws(on=bool(simulation.settings.keyed_draws))
         if own_schedulers is not None:

@@ -65,7 +65,7 @@ def test_replacements_are_new_pods_and_the_same_in_a_fork_and_a_checkpoint(kind)
     for _ in range(3):
         (name,) = settle(state)
         uids.add(state.pods[f"default/{name}"].uid)
-        state.handle(DeleteObject("Pod", "default", name))
+        state.handle(DeleteObject("Pod", "default", name, grace_seconds=0))
         assert settle(fork(state)) == settle(decode_checkpoint(encode_checkpoint(state))) == settle(state)
     assert len(uids) == 3
 
@@ -115,7 +115,7 @@ def test_a_switch_orders_the_queue_by_name_and_leaves_the_open_cycle_alone():
 
 @pytest.mark.django_db
 def test_the_switch_is_logged_once_and_outlasts_other_settings():
-    cluster = services.cluster_create("a")
+    cluster = services.cluster_create("a", settings=Settings(keyed_draws=False))
     assert not is_keyed("a")
     assert [len(use_keyed_draws(cluster.pk, "ada").events) for _ in range(2)] == [1, 0]
     profile_change(cluster.pk, {}, settings=Settings(cycle_us=1))

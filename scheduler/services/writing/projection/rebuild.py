@@ -18,6 +18,7 @@ from scheduler.models import Event as EventRow
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
 from scheduler.models.transactions import record_pending_write, write_atomically
 from scheduler.services.writing import log
+from scheduler.services.writing.beginning import create_simulation
 from scheduler.services.writing.merge import MISSING, compare_fields
 from scheduler.services.writing.projection.changes import Changes
 from scheduler.services.writing.projection.deletions import hold_deletions
@@ -92,8 +93,7 @@ def _start_log(cluster: Cluster) -> int:
     Return the number of the last event.
     """
     start_us = int(cluster.created.timestamp()) * SECOND_US
-    settings = {"controllers": True, "grace_periods": True, "keyed_draws": True}
-    simulation, events = Simulation.create(cluster.name, 1, start_us, {}, settings)
+    simulation, events = create_simulation(cluster.name, start_us=start_us)
     log.append(cluster.pk, events)
     record_pending_write()
     store.forget(cluster.pk)
