@@ -142,7 +142,9 @@ def _list_pending_pods(simulation: Simulation) -> list[str]:
 
 def _get_custom_settings(settings: Settings) -> Manifest:
     """Return the settings that differ from the defaults, as a dict."""
-    usual = Settings()
+    usual = Settings(grace_periods=True)
+    if settings.grace_periods is msgspec.UNSET:  # in a cluster of an earlier release
+        settings = msgspec.structs.replace(settings, grace_periods=None)
     settings = settings.replace_coverage(Coverage())  # its notices can name the user's files
     return {name: value for name, value in msgspec.to_builtins(settings).items() if value != getattr(usual, name)}
 

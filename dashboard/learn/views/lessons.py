@@ -185,12 +185,15 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
     if not may_create(request.user):
         raise PermissionDenied("You do not have permission to add clusters.")
     head = lesson.head
+    settings = msgspec.convert(head.settings, Settings)
+    if settings.grace_periods is None:  # the lesson plays without the node lifecycle, but its cluster can be edited
+        settings = msgspec.structs.replace(settings, grace_periods=False)
     cluster = cluster_create(
         next(_iterate_free_names(slug)),
         lesson.objects,
         seed=head.seed,
         configuration=head.configuration or None,
-        settings=msgspec.convert(head.settings, Settings).default_grace_periods(False),
+        settings=settings,
         description=f"Lesson: {head.title}",
         actor=request.user.get_username(),
         before_commit=(lambda created, _: inherit_restrictions(created, case)) if case else None,

@@ -1,17 +1,27 @@
 """Cases that people make: of a moment of a cluster, of a file; always with the answer that the scheduler gives."""
 
+import json
+from importlib import import_module
+
+import msgspec
 import pytest
+import yaml
+from django.apps import apps
 from django.contrib.auth.models import Permission
 from django.test import Client
 
 from dashboard.learn.bounds import SIZE_LIMITS
+from dashboard.learn.extract import extract_cluster
 from dashboard.learn.lesson import load_library, read_lesson_text
 from dashboard.learn.lookup import find_lesson
 from dashboard.learn.masking import mask_case
 from dashboard.learn.page import load_outcome
+from dashboard.learn.play import simulate_lesson
 from dashboard.learn.reading import MAX_BYTES, CaseError, read_and_verify_case
-from scheduler import services
-from scheduler.models import Case
+from dashboard.learn.saving import LessonSpec, write_lesson
+from scheduler import services, store
+from scheduler.engine.settings import Settings
+from scheduler.models import Case, Cluster
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 HEAD = """apiVersion: podium.dev/v1
@@ -264,3 +274,39 @@ def test_a_lesson_may_be_pasted_from_markdown_or_a_terminal(text):
         with pytest.raises(CaseError) as raised:
             read_and_verify_case("case.yaml", text.replace(right, wrong))
         assert text[: text.index(right)].count("\n") + 1 in [fault.line for fault in raised.value.faults]
+
+
+@pytest.mark.parametrize(
+    ("text", "keeps_comments"),
+    [
+        (f"# Mine\n{GOOD}", True),
+        (f"# Mine\n{HEAD}settings: {{controllers: true}}\n{NODE}{POD}", True),
+        (f"# Mine\n{HEAD}settings:\n    controllers: true\n{NODE}{POD}", True),
+        (f"```yaml\n# Mine\n{HEAD}settings: {{}}\n{NODE}{POD}```\n", True),
+        (f"{HEAD}settings:\r\n  cycle_us: 5\r\n{NODE}{POD}", False),
+        (json.dumps(yaml.safe_load(HEAD)) + f"\n{NODE}{POD}", False),
+    ],
+)
+def test_a_lesson_of_an_earlier_release_keeps_its_settings(school, text, keeps_comments):
+    others = {"asked": f"{HEAD}settings: {{grace_periods: true}}\n{NODE}{POD}", "broken": "{"}
+    for slug, stored in {"old": text, **others}.items():
+        Case.objects.create(slug=slug, text=stored)
+    before = read_and_verify_case("old", text).head.settings
+    import_module("scheduler.migrations.0051_lesson_settings")._keep_settings(apps, None)
+    assert dict(Case.objects.exclude(slug="old").values_list("slug", "text")) == others
+    assert ("# Mine" in Case.objects.get(slug="old").text) == keeps_comments
+    lesson = find_lesson("old").lesson
+    assert lesson.head.settings == before | {"grace_periods": None}
+    assert not simulate_lesson(lesson).simulation.settings.has_node_lifecycle
+    school.post("/learn/old/open/")
+    assert store.state_at(Cluster.objects.get().pk).settings.grace_periods is False
+
+
+@pytest.mark.parametrize("grace_periods", [True, False, msgspec.UNSET])
+def test_a_lesson_has_the_grace_periods_of_its_cluster(cluster, grace_periods):
+    """They are unset in a cluster of an earlier release."""
+    services.write(cluster.pk, lambda state: state.change_settings(Settings(grace_periods=grace_periods)))
+    cluster.refresh_from_db()
+    text = write_lesson(extract_cluster(cluster, cluster.seq), LessonSpec("where", "default/big"))
+    played = simulate_lesson(read_and_verify_case("new", text)).simulation.settings
+    assert played.grace_periods is (None if grace_periods is msgspec.UNSET else grace_periods)
