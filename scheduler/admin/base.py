@@ -228,7 +228,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         record_deletions(request, cluster_id, keys)
 
     def message_user(self, request: HttpRequest, message: Any, *args: Any, **kwargs: Any) -> None:
-        """Show a message. Django's news of a deletion is replaced if that has left something Terminating."""
+        """Show a message. Django's news of a deletion is replaced if that has left something behind."""
         super().message_user(request, take_deletion_message(request, self.word) or message, *args, **kwargs)
 
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:

@@ -203,7 +203,8 @@ def _preview_drain(rows: list[Node]) -> Preview:
 def preview_forecast(rows: list[Node], forecast: Callable[[Cluster, tuple[str, ...]], UnsavedForecast]) -> Preview:
     """Return the `forecast` for these nodes in each of their clusters, as sentences and as facts."""
     clusters = Cluster.objects.filter(pk__in={node.cluster_id for node in rows}).order_by("name")
-    sentences, facts = [], []
+    sentences: list[str] = []
+    facts: list[object] = []
     for cluster in clusters:
         names = tuple(sorted(node.name for node in rows if node.cluster_id == cluster.pk))
         outcome, table = forecast(get_shown_cluster(cluster), names)

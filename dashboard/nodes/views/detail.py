@@ -20,6 +20,7 @@ from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.formatting import count, format_timestamp, join_words
 from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import cluster_or_404, paginate_rows, past_view, read_at_seq, show
+from dashboard.nodes.presenters.departures import describe_departures
 from dashboard.nodes.presenters.devices import list_node_devices
 from dashboard.nodes.presenters.node_row import build_node_row
 from dashboard.nodes.presenters.recent_cycles import load_recent_cycles, summarize_recent_cycles
@@ -55,11 +56,13 @@ def _render_page(request: HttpRequest, cluster: Cluster, name: str) -> HttpRespo
         info = simulation.cluster.infos.get(name)
         drawn = build_node_row(info, load_owner_styles(cluster.pk, simulation)) if info else None
         devices = list_node_devices(simulation, name) if info else None
+        departures = describe_departures(simulation, name)
     pieces = drawn.pieces if drawn else {}
     context = {
         "row": row,
         "drawn": drawn,
         "devices": devices,
+        "departures": departures,
         **_build_header(cluster, row),
         **_get_manifest_context(mask_for_request(request, row.manifest)),
         "pods": [build_pod_row(pod, cluster.now_us) | {"piece": pieces.get(pod.key)} for pod in pods],

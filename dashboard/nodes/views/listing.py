@@ -11,6 +11,7 @@ from dashboard.common.formatting import format_timestamp
 from dashboard.common.views import json_response, past_view, read_number, show
 from dashboard.nodes.presenters import export as data
 from dashboard.nodes.presenters import page
+from dashboard.nodes.presenters.departures import describe_departures
 from scheduler import store
 from scheduler.models import Cluster, Node
 from scheduler.selectors.past import PastRows, rows_of
@@ -22,6 +23,7 @@ def node_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     with store.reading(cluster.pk, cluster.seq) as simulation:
         number = read_number(request, "page", 1)
         context = page.build_context(simulation, cluster.pk, request.GET.dict(), ages, number)
+        context["departures"] = describe_departures(simulation)
     if context["drawer"]:
         row = rows_of(Node, cluster).filter(name=context["drawer"]["name"]).first()
         context["drawer"].update(row=row, status=format_status(row))

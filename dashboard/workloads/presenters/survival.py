@@ -113,12 +113,12 @@ def _judge_drain(
         if outcome.has_stuck_drain and (stuck := sum(never_stops(state, pod) for pod in pods)):
             text = f"{count(stuck, 'pod')} would stay Terminating, because `{node}` is not ready."
             return "warn", "The drain does not finish", text
-        return "no", "It blocks a drain", row.reason
+        return "no", "It blocks a drain", join_sentences("A pod of it cannot be evicted.", row.reason)
     if row.is_doubted:
         return "line", "The outcome of a drain is unknown", row.reason
     if row.is_harmed and row.pending:
         text = f"After a drain of `{node}`, {count(row.pending, 'pod')} would stay Pending."
-        return "no", "A drain leaves pods Pending", join_sentences(text, row.reason)
+        return "no", "A drain leaves pods Pending", join_sentences(text, row.explanation or row.reason)
     if row.is_harmed:
         text = f"It has {count(len(pods), 'pod')} on `{node}`."
         return "no", "Drained pods do not run again", join_sentences(text, row.reason)
