@@ -42,10 +42,8 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     visitor.open("/c/tour/nodes/node-a1/")
     press_and_wait(page, "b")
     page.locator("#node-menu > summary").click()
-    drain = page.get_by_role("link", name="Drain…")
-    expect(drain).to_have_attribute("href", re.compile("at="))
-    click_and_load(drain)
-    click_and_load(page.get_by_role("button", name="Drain node-a1"))
+    expect(page.locator("#node-actions [name=rewind]")).to_have_value(re.compile(r"\d+-\d+"))
+    click_and_load(page.get_by_role("button", name="Drain", exact=True))
     assert list_cordoned() == ["node-a1"]
     click_and_load(page.locator("#status-undo"))
     assert list_cordoned() == ["node-a3"]

@@ -28,7 +28,8 @@ def test_a_budget_with_such_a_name_can_be_shown_exported_and_deleted(name):
     assert api.send("/clusters/shop/objects", budget("web", name, minAvailable=1)).status_code == 200
     row = KubeObject.objects.get(cluster=cluster, name=name)
     admin = "/admin/scheduler/kubeobject/"
-    for page in ("/c/shop/nodes/a1/drain/", admin, f"{admin}{row.pk}/change/", f"{admin}{row.pk}/delete/"):
+    drain = "/c/shop/workloads/Deployment/default/web/eviction/"
+    for page in (drain, admin, f"{admin}{row.pk}/change/", f"{admin}{row.pk}/delete/"):
         text = browser.get(page, follow=True).text
         assert escape(name.rstrip("`")) in text, page
         assert ":<b>" not in text

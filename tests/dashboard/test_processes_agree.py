@@ -11,10 +11,9 @@ import pytest
 from django.urls import reverse
 
 from scheduler import execution, services, store
-from scheduler.engine.commands import DrainNodes
+from scheduler.admin import preview
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster, Node, Pod
-from scheduler.selectors import evictions
 from scheduler.services.edits.redo import redo
 from scheduler.services.edits.reruns import edit_at
 from scheduler.services.loading.imports import DEMOS
@@ -173,9 +172,9 @@ def test_a_reason_names_the_taint_of_the_event_that_is_shown(admin_client, order
 def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):
     cluster = a_cluster(nodes=2, pods=1, bound=2)
     for seconds in (-1, 600):
-        monkeypatch.setattr(evictions, "SECONDS", seconds)
-        preview = evictions.preview_evictions(store.state_at(cluster.pk), cluster.pk, DrainNodes(("node-0",)))
-        assert ("did not finish" in preview.why_not) == (seconds < 0)
+        monkeypatch.setattr(preview, "_MAX_SECONDS", seconds)
+        outcome = preview.forecast_drain(cluster, ("node-0",)).outcome
+        assert ("takes too long" in outcome.details) == (seconds < 0)
 
 
 @pytest.mark.slow

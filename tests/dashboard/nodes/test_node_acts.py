@@ -1,23 +1,21 @@
-"""What one does with a node: previews tell exactly what then happens, deeds are checked, each can be undone."""
+"""What one does with a node: forecasts tell exactly what then happens, deeds are checked, each can be undone."""
 
 import re
 
 import pytest
 from django.contrib.auth.models import Permission, User
 from django.test import Client
-from django.utils.html import strip_tags
 
-from dashboard.nodes.drain_preview import BLOCKED, delete_preview, drain_preview
-from scheduler import services, store
-from scheduler.analysis.dry_run import wait_until_settled
-from scheduler.engine.commands import AdvanceClock, PopPod, Schedule
+from scheduler import services
+from scheduler.admin.preview import forecast_drain, forecast_node_deletion
+from scheduler.engine.commands import PopPod
 from scheduler.engine.errors import Refused
-from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
-from scheduler.engine.simulation.driver import Driver
 from scheduler.models import Cluster, Event, Node, Pod
-from scheduler.services.loading.imports import rollout_create
+from scheduler.models.mirror import Mirror
+from scheduler.what_if.forecast.table import Rank
+from tests.dashboard.board.edits.forecasting import check_forecast_counts, finish_run, forecast_last, get_last_edit
+from tests.dashboard.board.frames.fetching import fetch_status_text
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.playing import run as run_rollout
 from tests.what_if.manifests import HOSTNAME, budget, deployment, running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -61,146 +59,125 @@ def mira():
     return client
 
 
-def lines(preview):
-    return {part.fate[1]: {line.pod: line.node for line in part.lines} for part in preview.parts}
-
-
-def preview_of(cluster, **options):
-    with store.reading(cluster.pk) as simulation:
-        return drain_preview(simulation, cluster.pk, "node-0", **options)
-
-
-def settle(cluster):
-    """The cluster itself goes on as the copy did."""
-    with store.reading(cluster.pk) as simulation:
-        copy = decode_checkpoint(encode_checkpoint(simulation))
-    commands = []
-    handle = copy.handle
-    copy.handle = lambda command: commands.append(command) or handle(command)
-    Driver(copy, wait=wait_until_settled).run_until()
-    for command in commands:
-        assert isinstance(command, Schedule | AdvanceClock)
-        services.execute(cluster.pk, command)
-
-
 def where(cluster):
     return dict(Pod.objects.filter(cluster=cluster).values_list("name", "node_name"))
 
 
+def act(client, cluster, deed, node="node-0"):
+    """Post as the node's menu does, and return the page that follows."""
+    page = client.post(f"/c/{cluster.name}/nodes/{node}/{deed}/", follow=True)
+    cluster.refresh_from_db()
+    return page
+
+
+def list_rows(cluster):
+    cluster.refresh_from_db()
+    return {row.owner[2]: row for row in forecast_drain(cluster, ("node-0",)).table.rows}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("ignore", [False, True], ids=["budgets respected", "budgets ignored"])
-def test_a_drain_does_what_its_preview_says(lab, ignore):
-    told = lines(preview_of(lab, ignore_budgets=ignore))
-    assert "default/log-1" in told["are ignored"]
-    assert set(told["are not recreated"]) == {"default/bare-1"}
-    assert len(told["would stay Pending"]) == (4 if ignore else 2)
-    assert len(told.get(BLOCKED[1], ())) == (0 if ignore else 2)
-    services.nodes_drain(lab.pk, ["node-0"], "mira", ignore_budgets=ignore)
-    settle(lab)
+def test_a_drain_does_what_its_forecast_says(mira, lab, ignore):
+    act(mira, lab, "drain")
+    outcome = forecast_last(lab).outcome
+    assert (outcome.verdict, outcome.blocked_nodes) == ("fails", ("node-0",))
+    assert {"bare-1", "huge"} <= {key[2] for key in outcome.failing}
+    check_forecast_counts(lab)
+    if ignore:
+        mira.post("/c/lab/evict-anyway/", {"edit": get_last_edit(lab).first_seq})
+    finish_run(lab)
     now = where(lab)
     assert "bare-1" not in now
-    assert list(now.values()).count("") == len(told["would stay Pending"])
     assert now["log-1"] == "node-0"
-    for key, node in told["are rescheduled"].items():
-        assert {node, now[key.partition("/")[2]]} <= {"node-1", "node-2"}
-    assert [now[f"db-{n}"] for n in range(3)].count("node-0") == len(told.get(BLOCKED[1], ()))
+    assert list(now.values()).count("") == (4 if ignore else 2)
+    assert sorted(node in ("node-1", "node-2") for name, node in now.items() if name.startswith("web")) == [True] * 3
+    assert [node for name, node in now.items() if name.startswith("db")].count("node-0") == (0 if ignore else 2)
     assert Node.objects.get(cluster=lab, name="node-0").unschedulable
 
 
 @pytest.mark.slow
-def test_a_preview_of_no_pod_and_of_one_speaks_of_no_pod_and_of_one(lab):
-    def sentence(node):
-        with store.reading(lab.pk) as simulation:
-            found = drain_preview(simulation, lab.pk, node, ignore_budgets=False)
-        return found.sentence, [part.title for part in found.parts]
-
-    assert sentence("node-1") == ("Draining `node-1` would evict 0 pods.", [])
-    services.objects_apply(lab.pk, replicated("solo", 1, "100m", "node-1"))
-    said = "Draining `node-1` would evict 1 pod."
-    assert sentence("node-1") == (said, ["1 pod is rescheduled"])
-    services.objects_apply(lab.pk, [a_node("node-3", cpu="16"), *replicated("vast", 1, "15", "node-3")])
-    said = "Draining `node-3` would evict 1 pod; 1 would stay Pending."
-    assert sentence("node-3") == (said, ["1 pod would stay Pending"])
-
-
-@pytest.mark.slow
-def test_what_is_only_foretold_is_called_so(lab, mira):
-    page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
-    assert "destinations below are only examples" in page
-    assert "only examples" not in mira.get("/c/lab/nodes/node-1/drain/").content.decode()
-    cluster = rollout_create()
-    run_rollout(cluster.pk, 15)
-    with store.reading(cluster.pk) as simulation:
-        preview = drain_preview(simulation, cluster.pk, "a-1", ignore_budgets=False)
-    new = {one.key.partition("/")[2] for one in preview.rehearsed.landings.values()}
-    notes = " ".join(line.note for part in preview.parts for line in part.lines)
-    assert new
-    assert not any(name in notes for name in new)  # a draw names them
-
-
-@pytest.mark.slow
-def test_a_deletion_does_what_its_preview_says(lab):
-    with store.reading(lab.pk) as simulation:
-        told = lines(delete_preview(simulation, lab.pk, "node-0"))
-    assert set(told["are not recreated"]) == {"default/bare-1", "default/log-1"}
-    services.objects_delete(lab.pk, [("Node", "", "node-0")])
-    settle(lab)
-    now = where(lab)
+def test_a_deletion_does_what_its_forecast_says(mira, lab):
+    act(mira, lab, "delete")
     assert not Node.objects.filter(cluster=lab, name="node-0").exists()
-    assert {f"default/{name}" for name, node in now.items() if node} == set(told["are rescheduled"])
-    assert {f"default/{name}" for name, node in now.items() if not node} == set(told["would stay Pending"])
-
-
-def test_with_controllers_new_pods_land_where_the_preview_says():
-    more = [a_node("node-1", cpu="8"), *running(deployment("web", 2, "1500m"), "node-0", "node-0")]
-    cluster = a_cluster(nodes=1, pods=0, bound=0, more=more, settings={"controllers": True})
-    expected = [landing.node for landing in preview_of(cluster, ignore_budgets=False).rehearsed.landings.values()]
-    services.nodes_drain(cluster.pk, ["node-0"])
-    settle(cluster)
-    assert expected == list(where(cluster).values()) == ["node-1"] * 2
+    assert {key[2] for key in forecast_last(lab).outcome.failing} == {"bare-1", "huge", "db"}
+    check_forecast_counts(lab)
+    finish_run(lab)
+    now = sorted((name.partition("-")[0], bool(node)) for name, node in where(lab).items())
+    assert now == [("db", False)] * 3 + [("huge", False)] + [("web", True)] * 3
 
 
 @pytest.mark.slow
-def test_a_drain_is_previewed_while_a_cycle_is_in_progress(lab):
-    verdict = preview_of(lab, ignore_budgets=False).result.verdict
+@pytest.mark.parametrize(("deed", "forecast"), [("drain", forecast_drain), ("delete", forecast_node_deletion)])
+@pytest.mark.parametrize("node", ["node-0", "node-1"])
+def test_the_forecast_before_an_edit_is_that_of_the_edit(mira, lab, deed, forecast, node):
+    lab.refresh_from_db()
+    unsaved = forecast(lab, (node,)).outcome
+    act(mira, lab, deed, node)
+    assert forecast_last(lab).outcome == unsaved
+
+
+def test_a_drain_is_the_edit_that_the_board_makes(mira, lab):
+    branch = services.cluster_branch(lab.pk)
+    act(mira, lab, "drain")
+    mira.post(f"/c/{branch.name}/commands/", {"command": "drain", "selected": "node:node-0"}, "application/json")
+    own, boards = get_last_edit(lab), get_last_edit(branch)
+    assert (own.purpose, own.is_drain) == (boards.purpose, True)
+    assert tables(lab) == tables(branch)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("deed", "sentence"),
+    [
+        ("drain", "Step or Run ends the grace periods of 2 Terminating pods."),
+        ("delete", "Step or Run removes 2 pods whose node was deleted."),
+    ],
+)
+def test_the_next_page_has_the_forecast_and_says_what_run_does(mira, deed, sentence):
+    more = [a_node("node-1", cpu="8"), *running(deployment("web", 3), "node-0", "node-0", "node-1")]
+    cluster = a_cluster(nodes=1, pods=0, bound=0, name="lab", more=more, settings={"controllers": True})
+    page = act(mira, cluster, deed).text
+    assert sentence in page
+    assert 'id="status-undo"' in page
+    assert "2 pods of default/web would move to node-1" in fetch_status_text(mira, "lab")
+    assert "Step or Run" not in mira.get("/c/lab/nodes/node-1/").context["departures"]
+    finish_run(cluster)
+    assert list(where(cluster).values()) == ["node-1"] * 3
+    assert mira.get("/c/lab/nodes/").context["departures"] == ""
+
+
+@pytest.mark.slow
+def test_a_drain_is_forecast_while_a_cycle_is_in_progress(lab):
+    harmed = {name for name, row in list_rows(lab).items() if row.is_harmed}
     services.objects_apply(lab.pk, [a_pod("new", cpu="100m")])
     services.execute(lab.pk, PopPod())
-    assert preview_of(lab, ignore_budgets=False).result.verdict == verdict == "fails"
+    assert {name for name, row in list_rows(lab).items() if row.is_harmed} == harmed != set()
 
 
-@pytest.mark.slow
-def test_the_preview_writes_nothing_and_is_held_to(mira, lab):
-    before = Cluster.objects.get(pk=lab.pk).seq
-    page = mira.get("/c/lab/nodes/node-0/drain/")
-    assert "would evict 6 pods" in page.content.decode()
+@pytest.mark.parametrize("deed", ["drain", "delete"])
+def test_the_menu_posts_and_a_link_only_shows_a_button(mira, lab, deed):
+    address, before = f"/c/lab/nodes/node-0/{deed}/", Cluster.objects.get(pk=lab.pk).seq
+    assert f'formaction="{address}"' in mira.get("/c/lab/nodes/node-0/").text
+    assert f'method="post" action="{address}"' in mira.get(address).text
     assert Cluster.objects.get(pk=lab.pk).seq == before
-    services.objects_apply(lab.pk, [a_pod("later", cpu="1m", nodeName="node-0")])
-    answer = mira.post("/c/lab/nodes/node-0/drain/", {"seen": page.context["seen"]}, follow=True)
-    assert "so nothing was done" in answer.content.decode()
-    assert not Node.objects.get(cluster=lab, name="node-0").unschedulable
 
 
-@pytest.mark.slow
-def test_a_drain_is_shown_before_it_is_done(mira):
-    def read(page, start, end):
-        return " ".join(strip_tags(re.search(rf"<[^<>]*{start}.*?{end}", page, re.DOTALL)[0]).split())
+@pytest.mark.parametrize("deed", ["drain", "delete"])
+def test_a_mirror_is_neither_edited_nor_branched(mira, lab, deed):
+    Mirror.objects.create(cluster=lab)
+    before = tables(lab)
+    act(mira, lab, deed)
+    assert (tables(lab), Cluster.objects.count()) == (before, 1)
 
-    cluster = a_cluster(nodes=2, pods=0, bound=0, name="lab", more=[a_pod("big", cpu="3900m", nodeName="node-0")])
-    drain = "/c/lab/nodes/node-0/drain/"
-    assert "Drain…" in read(mira.get("/c/lab/nodes/node-0/").text, f'href="{drain}"', "</a>")
-    page = mira.get(drain).text
-    assert "fails Draining node node-0 leaves default/big" in read(page, "h1", "</h1>")
-    assert "default/big" in read(page, 'aria-labelledby="h-reasons"', "</section>")
-    assert "not managed by a controller" in read(page, 'class="plan"', "</section>")
-    assert read(page, "node-do", "</button>") == "Drain node-0"
-    seen = re.search(r'name="seen" value="(\w+)"', page)[1]
-    assert "has 0 pods, and is cordoned" in read(mira.post(drain, {"seen": seen}, follow=True).text, "h1", "</h1>")
-    assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
+
+def test_a_drain_from_the_list_returns_to_it(mira, lab):
+    assert mira.post("/c/lab/nodes/node-1/drain/", {"next": "/c/lab/nodes/?q=node"}).url == "/c/lab/nodes/?q=node"
+    assert "nothing to change" in act(mira, lab, "drain", "node-1").text
 
 
 DEEDS = {
     "cordon": ("nodes/node-0/", {"form": "cordon"}),
-    "drain": ("nodes/node-0/drain/", {"budgets": "ignore"}),
+    "drain": ("nodes/node-0/drain/", {}),
     "delete": ("nodes/node-0/delete/", {}),
     "clone": ("nodes/node-1/clone/", {"copies": "3"}),
 }
@@ -238,9 +215,10 @@ def test_every_deed_is_an_event_of_its_actor_and_can_be_undone(mira, lab, deed):
 @pytest.mark.database
 def test_one_undo_takes_back_all_that_went_with_a_node(lab, deed):
     before = tables(lab)
-    services.nodes_drain(lab.pk, ["node-0"]) if deed == "drain" else services.objects_delete(
-        lab.pk, [("Node", "", "node-0")]
-    )
+    if deed == "drain":
+        services.nodes_drain(lab.pk, ["node-0"], force=True)
+    else:
+        services.objects_delete(lab.pk, [("Node", "", "node-0")])
     found, _ = services.undo(lab.pk)
     assert found.text.startswith("Node node-0")
     assert tables(lab) == before
@@ -272,7 +250,7 @@ def test_before_the_snapshot_nothing_is_written(mira, lab):
 
 def test_at_the_side_of_the_list_its_acts_come_before_what_is_told_of_it(mira, lab):
     side = mira.get("/c/lab/nodes/", {"node": "node-0", "part": "drawer"}).content.decode()
-    assert side.index("Drain…") < side.index('class="node-side-res"')
+    assert side.index(">Drain<") < side.index('class="node-side-res"')
     reader = Client(SERVER_NAME="localhost").get("/c/lab/nodes/", {"node": "node-0", "part": "drawer"}).content.decode()
     assert reader.index("Log in with the permission") > reader.index('id="side-lately"')
 
@@ -292,19 +270,10 @@ def test_clones_are_uncordoned_and_start_with_only_their_daemon(mira, lab):
 @pytest.mark.slow
 def test_two_budgets_on_one_pod_forbid_its_eviction(lab):
     services.objects_apply(lab.pk, [budget("web", name, minAvailable=0) for name in ("all", "more")])
-    blocked = next(part for part in preview_of(lab, ignore_budgets=False).parts if "blocked" in part.title)
-    notes = {line.pod: line.note for line in blocked.lines}
-    assert {pod for pod in notes if "web" in pod} == {"default/web-0", "default/web-1", "default/web-2"}
-    assert notes["default/web-0"].startswith("covered by more than one PodDisruptionBudget (all, more)")
-
-
-@pytest.mark.slow
-def test_what_is_true_of_each_of_several_is_said_once(mira, lab):
-    parts = {part.fate[1]: part for part in preview_of(lab, ignore_budgets=False).parts}
-    assert parts[BLOCKED[1]].note == "PodDisruptionBudget db allows no disruptions"
-    assert (parts["are not recreated"].note, parts["are rescheduled"].note) == ("", "")
-    page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
-    assert page.count("PodDisruptionBudget db allows no disruptions") == 1
+    rows = list_rows(lab)
+    assert rows["web"].rank is rows["db"].rank is Rank.BLOCKED
+    assert "covered by more than one PodDisruptionBudget (all, more)" in rows["web"].reason
+    assert "PodDisruptionBudget db allows no disruptions" in rows["db"].reason
 
 
 def test_a_post_to_the_past_says_so_and_leads_to_the_node(mira, lab):
@@ -337,11 +306,12 @@ def test_a_node_that_is_not_there_is_refused():
         services.node_clone(cluster.pk, "ghost", 1)
 
 
-def test_the_preview_says_that_kubectl_refuses_local_storage():
-    cluster = a_cluster(more=[a_pod("cache", nodeName="node-2", volumes=[{"name": "tmp", "emptyDir": {}}])])
-    sentence = drain_preview(store.state_at(cluster.pk), cluster.pk, "node-2", ignore_budgets=False).sentence
-    assert sentence.startswith("Draining `node-2` would evict ")
-    assert sentence.endswith("1 pod would lose emptyDir data, so kubectl drain needs `--delete-emptydir-data`.")
+def test_a_drain_evicts_local_storage_and_its_forecast_says_so(mira):
+    cache = replicated("cache", 1, "100m", "node-2", volumes=[{"name": "tmp", "emptyDir": {}}])
+    cluster = a_cluster(more=cache)
+    act(mira, cluster, "drain", "node-2")
+    assert Pod.objects.get(cluster=cluster, name="cache-0").status == "Terminating"
+    assert "emptyDir data" in forecast_last(cluster).outcome.text
 
 
 def test_a_node_page_says_which_listed_pods_it_does_not_count(mira):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from dashboard.nodes.drain_preview import delete_preview
 from dashboard.pods.presenters.page import deletion_facts
-from scheduler import services, store
+from scheduler import services
+from scheduler.admin.preview import forecast_node_deletion
 from scheduler.models import Cluster, Event
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -94,12 +94,12 @@ def test_right_after_its_creation_a_pod_is_not_told_to_be_of_another_scheduler(b
     assert "add a matching profile" not in shown
 
 
-def test_what_is_lost_with_a_node_is_told_before_what_comes_back(browser):
+def test_what_is_lost_with_a_node_is_told_apart_from_what_comes_back(browser):
     kept = a_pod("kept", nodeName="node-0")
     kept["metadata"]["ownerReferences"] = [
         {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "rs", "uid": "u", "controller": True}
     ]
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[kept, a_pod("alone", nodeName="node-0")])
-    with store.reading(cluster.pk) as simulation:
-        told = delete_preview(simulation, cluster.pk, "node-0").sentence
-    assert "; 1 would not be recreated; 1 would stay Pending." in told
+    told = forecast_node_deletion(cluster, ("node-0",)).outcome.text
+    assert "`default/alone` would be lost" in told
+    assert "`default/rs` at the end of the run: 1 pod Pending" in told

@@ -3,12 +3,12 @@
 import pytest
 from django.urls import reverse
 
-from dashboard.nodes.drain_preview import drain_preview
 from scheduler import services, store
-from scheduler.engine.commands import DrainNodes
+from scheduler.admin.preview import forecast_drain
 from scheduler.manifests.sources import Source
 from scheduler.selectors.run_losses import describe_losses
 from scheduler.services.loading.imports import cluster_import
+from scheduler.services.trials.drains import build_drain_command
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.diagnosis.objects import event, merge, node, pod
@@ -71,9 +71,8 @@ def test_described_text_shows_no_owners_replicas_or_fixes(admin_client, describe
 
 def test_a_drain_does_not_call_a_row_of_a_table_unmanaged(described):
     cluster = cluster_import("test", [Source(described.name, described)]).cluster
-    preview = drain_preview(store.state_at(cluster.pk), cluster.pk, "a", ignore_budgets=False)
-    assert [part.title for part in preview.parts] == ["1 pod has an unknown outcome"]
-    services.execute(cluster.pk, DrainNodes(("a",)))
+    assert forecast_drain(cluster, ("a",)).outcome.verdict == "unknown"
+    services.execute(cluster.pk, build_drain_command(("a",)))
     cluster.refresh_from_db()
     assert forecast_last(cluster).outcome.verdict == "unknown"
     finish_run(cluster)

@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefix
 
 
 def drain(cluster, node="a1"):
-    services.nodes_drain(cluster.pk, [node])
+    services.nodes_drain(cluster.pk, [node], force=True, delete_emptydir_data=True)
 
 
 def preempt(cluster):

@@ -111,6 +111,9 @@ def test_spare_replicas_of_an_operator_do_not_hide_the_loss_of_another_part(brow
         ([*build_web("a1", "b1"), budget("web", minAvailable=2)], "no", "allows no disruptions"),
         ([*running(deployment("web", 3), "a1", "b1"), budget("web", minAvailable=2)], "warn", "until more replicas"),
         (build_web("gone"), "line", "not in the input"),
+        ([*build_web("a1", "a1", "b1"), budget("web", maxUnavailable=1)], "ok", "2 of 2 pods on `a1` are rescheduled."),
+        (build_web("a1", "b1", volumes=[{"name": "tmp", "emptyDir": {}}]), "warn", "emptyDir data is lost"),
+        ([*build_web("a1", "b1"), pod("bare", "a1")], "warn", "The drain as a whole fails."),
     ],
 )
 def test_one_drain_is_simulated_on_request(browser, objects, tone, words):
@@ -119,6 +122,16 @@ def test_one_drain_is_simulated_on_request(browser, objects, tone, words):
     check = browser.get(f"{WEB}eviction/").context["check"]
     assert check.tone == tone
     assert words in f"{check.title} {check.text}"
+
+
+@pytest.mark.parametrize("is_mirror", [False, True])
+def test_a_drain_is_forecast_at_a_past_event_without_a_write(operator, is_mirror):
+    cluster = create(*build_web("a1", "b1"))
+    head = services.objects_apply(cluster.pk, [budget("web", minAvailable=2)]).last_seq
+    if is_mirror:
+        Mirror.objects.create(cluster=cluster)
+    tones = [operator.get(f"{WEB}eviction/", {"at": seq}).context["check"].tone for seq in (cluster.seq, head)]
+    assert (tones, Cluster.objects.get().seq) == (["ok", "no"], head)
 
 
 @pytest.mark.slow
@@ -130,8 +143,8 @@ def test_the_replay_is_loaded_afterwards_and_its_fixes_on_request(browser):
     assert ["Add a topology spread constraint" in text for text in (replay, fixes)] == [False, True]
 
 
-def test_a_drain_of_too_large_a_cluster_is_not_simulated(browser, monkeypatch):
-    monkeypatch.setattr("scheduler.selectors.evictions.MAX_OBJECTS", 3)
+def test_a_drain_that_takes_too_long_is_not_simulated(browser, monkeypatch):
+    monkeypatch.setattr("scheduler.admin.preview._MAX_SECONDS", -1)
     create(*build_web("a1", "b1"))
     assert browser.get(f"{WEB}eviction/").context["check"].title == "The drain was not simulated"
 
@@ -234,7 +247,8 @@ def test_a_saved_request_shows_before_the_pods_are_replaced(browser):
 @pytest.mark.slow
 def test_deleting_a_node_counts_workloads_and_pods_apart(operator):
     create(*build_web("a1", "a1", "b1"))
-    assert "1 workload rescheduled" in operator.get("/c/c/nodes/a1/delete/").text
+    operator.post("/c/c/nodes/a1/delete/")
+    assert "1 workload rescheduled" in operator.get("/c/c/edits/compare/").text
 
 
 @pytest.mark.sweep

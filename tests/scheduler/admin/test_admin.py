@@ -19,7 +19,7 @@ from scheduler.models import (
     QueueEntry,
     UnitedDeployment,
 )
-from scheduler.services import cycle_step, objects_apply
+from scheduler.services import clock_advance, cycle_step, objects_apply
 from scheduler.services.accounts.access import may_write
 from scheduler.services.writing import commit
 from scheduler.services.writing.projection import differences
@@ -309,9 +309,10 @@ def test_deleting_is_an_event(cluster, admin_client):
 def test_deleting_many_at_once_is_events_in_one_commit(cluster, admin_client):
     pods = list(Pod.objects.filter(cluster=cluster, name__startswith="web"))
     run_action(admin_client, Pod, "delete_selected", pods, post="yes")
+    written = Event.objects.filter(cluster=cluster, kind__in=("ObjectDeleted", "ObjectPatched"), actor="admin")
+    assert sorted(event.object_key for event in written) == sorted(f"Pod/{pod.key}" for pod in pods)
+    clock_advance(cluster.pk)
     assert not Pod.objects.filter(cluster=cluster, name__startswith="web").exists()
-    deleted = Event.objects.filter(cluster=cluster, kind="ObjectDeleted", actor="admin")
-    assert deleted.count() == len(pods)
     assert differences(cluster.pk) == []
 
 
@@ -361,6 +362,7 @@ def test_drain_cordons_and_deletes_all_but_daemons(cluster, admin_client):
     daemon["metadata"]["ownerReferences"] = [owner]
     objects_apply(cluster.pk, [daemon, a_pod("extra", nodeName="node-0"), a_pod("elsewhere", nodeName="node-1")])
     run_action(admin_client, Node, "drain", [Node.objects.get(cluster=cluster, name="node-0")], _confirmed="1")
+    clock_advance(cluster.pk)
     node = Node.objects.get(cluster=cluster, name="node-0")
     assert (node.unschedulable, node.pod_count) == (True, 1)
     assert list(Pod.objects.filter(cluster=cluster, node_name="node-0").values_list("name", flat=True)) == ["agent-1"]

@@ -46,17 +46,18 @@ def asked(answer) -> str:
 def test_a_drain_tells_what_it_does_before_it_does_it(cluster, admin_client):
     before = head(cluster)
     told = asked(run_action(admin_client, Node, "drain", the(Node, cluster, "node-0")))
-    assert "1 pod will be requeued." in told
-    assert " will be deleted." in told
+    assert "Verdict: fails." in told
+    assert "default/bare" in told
     assert head(cluster) == before
     run_action(admin_client, Node, "drain", the(Node, cluster, "node-0"), _confirmed="1")
     assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
+    clock_advance(cluster.pk)
     assert Pod.objects.get(cluster=cluster, name="placed").queue == "active"
     assert not the(Pod, cluster, "bare")
     assert differences(cluster.pk) == []
 
 
-def test_the_drain_page_asks_for_grace_periods(cluster, admin_client):
+def test_drained_pods_take_their_grace_periods(cluster, admin_client):
     form = fields_of(run_action(admin_client, Node, "drain", the(Node, cluster, "node-0")))
     assert "Started draining" in admin_client.post(page(Node), form | {"_confirmed": "1"}, follow=True).text
     assert Pod.objects.get(cluster=cluster, name="placed").status == "Terminating"
@@ -149,10 +150,13 @@ def test_requeued_pods_leave_their_nodes_and_wait_again(cluster, admin_client):
 def test_the_deletion_of_a_node_tells_of_its_pods_and_requeues_them(cluster, admin_client):
     node = Node.objects.get(cluster=cluster, name="node-0")
     told = asked(admin_client.get(page(Node, "delete", node.pk)))
-    assert "1 pod will be requeued." in told
+    assert "Verdict: fails." in told
+    assert "default/bare" in told
     many = asked(run_action(admin_client, Node, "delete_selected", the(Node, cluster, "node-0", "node-1")))
-    assert "1 pod will be requeued." in many
-    assert admin_client.post(page(Node, "delete", node.pk), {"post": "yes"}).status_code == 302
+    assert "no nodes available" in many
+    done = admin_client.post(page(Node, "delete", node.pk), {"post": "yes"}, follow=True)
+    assert "Deleted 1 node. Step or Run removes 3 pods left without a node." in done.text
+    clock_advance(cluster.pk)
     assert Pod.objects.get(cluster=cluster, name="placed").queue == "active"
     assert differences(cluster.pk) == []
 
@@ -164,6 +168,8 @@ def test_all_rows_of_a_list_are_chosen_in_one_field(action, cluster, admin_clien
     fields = fields_of(run_action(admin_client, Pod, action, one, select_across="1"))
     assert (fields["select_across"], len(fields["_selected_action"])) == (["1"], 1)
     admin_client.post(page(Pod), fields)
+    if action == "delete_selected":
+        clock_advance(cluster.pk)
     left = Pod.objects.filter(cluster=cluster)
     assert left.count() == (0 if action == "delete_selected" else left.filter(node_name="").count())
 

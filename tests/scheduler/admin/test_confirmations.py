@@ -12,6 +12,7 @@ from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.services.resources.clusters import cluster_describe
 from tests.scheduler.admin.admin_page import fields_of, log_in_with, opened, page, run_action
 from tests.scheduler.builders import a_cluster, a_deployment, a_pod
+from tests.what_if.manifests import running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
 TAINT = {"taints-key": "a", "taints-value": "", "taints-effect": "NoExecute", "taints-was": ""}
@@ -47,6 +48,15 @@ def add_bare_pod(cluster):
     services.objects_apply(cluster.pk, [a_pod("bare", nodeName="node-0")])
 
 
+def ask_to_drain_replica(client):
+    services.objects_apply(get_row(Cluster).pk, running(workload("ReplicaSet", "api", 1, "100m"), "node-0"))
+    return ask_by_action(Node, "drain")(client)
+
+
+def cordon_other_node(cluster):
+    services.nodes_cordon(cluster.pk, ["node-1"])
+
+
 def patch_row(model, patch):
     return lambda cluster: services.objects_change(
         cluster.pk, [get_row(model).object_key], lambda manifest: merge_patch(manifest, patch)
@@ -68,13 +78,12 @@ CASES = {
     "delete edited workloads": (ask_by_action(KubeObject, "delete_selected"), label(KubeObject)),
     "delete a cluster": (ask_to_delete(Cluster), add_bare_pod),
     "delete clusters": (ask_by_action(Cluster, "delete_selected"), add_bare_pod),
+    "drain without room elsewhere": (ask_to_drain_replica, cordon_other_node),
     "drain": (ask_by_action(Node, "drain"), add_bare_pod),
     "taint": (ask_by_action(Node, "add_taint", **TAINT), add_bare_pod),
     "clone a resized node": (ask_by_action(Node, "clone"), patch_row(Node, {"status": {"allocatable": {"cpu": "1"}}})),
     "requeue": (ask_by_action(Pod, "requeue"), label(Pod)),
     "scale": (ask_by_action(KubeObject, "scale", replicas="5"), patch_row(KubeObject, {"spec": {"replicas": 3}})),
-    "the node's Drain": (ask_at(lambda: "/c/lab/nodes/node-0/drain/"), add_bare_pod),
-    "the node's Delete": (ask_at(lambda: "/c/lab/nodes/node-0/delete/"), label(Node)),
     "the cluster's Delete": (ask_to_delete_cluster, add_bare_pod),
 }
 
