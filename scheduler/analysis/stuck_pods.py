@@ -64,7 +64,7 @@ def explain_held_objects(before: SimulationState, after: SimulationState) -> str
             if is_newly_held(before, after, key := build_key(kind, namespace_of(found), found.name))
         ]
         if keys[1:]:
-            return f"{count(len(keys), noun)} stay Terminating, because {causes[1]}"
+            return f"{len(keys):,} {noun}s stay Terminating, because {causes[1]}"
         if keys:
             return f"{noun} `{format_name(keys[0])}` stays Terminating, because {causes[0]}"
     return ""

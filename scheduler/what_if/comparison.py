@@ -21,6 +21,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import COPIED
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.finalizers import is_held
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import MANAGED
 from scheduler.fixes.scaling_trial import review_scaling
@@ -265,7 +266,8 @@ def _judge(
     key, runs = old.key, list(filter(None, outcomes))
     was, now = before.cluster.get(*key), after.cluster.get(*key)
     new = new or WorkloadSummary(key, owner=old.owner)
-    is_deleted = not now and ((was and key[0] in MANAGED) or any(new.owner in run.removed for run in runs))
+    is_gone = not now or (key[0] == "Pod" and is_held(now))
+    is_deleted = is_gone and ((was and key[0] in MANAGED) or any(new.owner in run.removed for run in runs))
     has_own_count = (now and key[0] in MANAGED) or (key[0] != "Pod" and new.desired and new.is_desired_known)
     if not (is_deleted or old.is_node_bound or has_own_count):  # nothing says that it wants fewer pods
         desired = max(old.desired if new.pods else old.ready, new.desired)

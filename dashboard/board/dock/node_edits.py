@@ -5,16 +5,15 @@ from collections.abc import Sequence
 from dashboard.board.dock.selections import Selected, find_label_selector, list_selected_nodes
 from dashboard.board.edits.menu import read_latest_result
 from scheduler.analysis.stepping import LoadFacts
-from scheduler.engine.commands import DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
-from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
 from scheduler.services.edits.changed_fields import make_plain
 from scheduler.services.edits.purposes import Purpose
+from scheduler.services.trials.drains import build_drain_change, build_named_drain
 from scheduler.services.trials.tries import TriedChange
 from scheduler.what_if.case import apply_case
 from scheduler.what_if.outage import record_outage
@@ -24,7 +23,7 @@ from scheduler.what_if.question import Question
 def build_drain(state: Simulation, selection: Selected) -> TriedChange:
     """Return a change that drains the selected nodes, respecting disruption budgets. Raises `Refused` without nodes."""
     names = tuple(node.name for node in _require_nodes(state, selection))
-    return _build_drain_change(names, *_name_nodes(selection), ignore_budgets=False)
+    return build_drain_change(names, *_name_nodes(selection), ignore_budgets=False)
 
 
 def build_forced_drain(state: Simulation, blocked: Sequence[str]) -> TriedChange:
@@ -33,9 +32,7 @@ def build_forced_drain(state: Simulation, blocked: Sequence[str]) -> TriedChange
     in_turn = (name for names in unfinished if not set(names).isdisjoint(blocked) for name in names)
     found = (state.cluster.get("Node", "", name) for name in dict.fromkeys((*in_turn, *blocked)))
     names = tuple(node.name for node in found if isinstance(node, Node) and node.spec.unschedulable) or tuple(blocked)
-    name = names[0] if len(names) == 1 else count(len(names), "node")
-    subject = name if names[1:] else f"`{make_plain(name)}`"
-    return _build_drain_change(names, name, subject, ignore_budgets=True)
+    return build_named_drain(names, ignore_budgets=True)
 
 
 def list_blocked_nodes(cluster: Cluster, log: EditLog) -> tuple[str, ...]:
@@ -60,15 +57,6 @@ def build_loss(state: Simulation, selection: Selected) -> TriedChange:
 
     name, subject = _name_nodes(selection)
     return TriedChange(lose_nodes, Purpose(f"Lose {name}", summary=f"Lost {subject}"))
-
-
-def _build_drain_change(names: tuple[str, ...], name: str, subject: str, *, ignore_budgets: bool) -> TriedChange:
-    """Return a change that drains the nodes `names`. Its title calls them `name`, and its summaries `subject`."""
-    remark = ", ignoring budgets" if ignore_budgets else ""
-    started, finished = f"Started a drain of {subject}{remark}", f"Drained {subject}{remark}"
-    purpose = Purpose(f"Drain {name}{remark}", summary=started, finished_summary=finished)
-    drain = DrainNodes(names, ignore_budgets, force=True, delete_emptydir_data=True)
-    return TriedChange(lambda state, _: state.handle(drain), purpose, is_drain=True)
 
 
 def _require_nodes(state: Simulation, selection: Selected) -> list[Node]:

@@ -266,8 +266,8 @@ def test_the_board_does_not_greet_with_a_pod_that_is_gone():
         services.cycle_step(cluster.pk)
     refused = board(cluster)["cycle"]
     assert refused["pod"] == "default/huge"
-    services.objects_delete(cluster.pk, [("Pod", "default", "huge")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "huge")], grace_period_seconds=0)
     assert (board(cluster)["cycle"], board(cluster)["stage"]["last_cycle"][0]) == (None, 1)
     assert board(cluster, at=refused["finished_seq"])["cycle"]["number"] == refused["number"]
-    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")], grace_period_seconds=0)
     assert board(cluster)["stage"]["last_cycle"][0] == refused["number"]  # better than none

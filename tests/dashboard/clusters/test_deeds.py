@@ -102,7 +102,7 @@ def test_what_controllers_did_is_not_credited_to_the_user(cluster):
 
 def test_a_user_drains_and_deletes_but_a_controller_evicts_for_a_taint():
     cluster = a_cluster(nodes=3, more=[a_pod(f"p{number}", nodeName=f"node-{number}") for number in range(3)])
-    nodes_drain(cluster.pk, ["node-0"], "ada")
+    nodes_drain(cluster.pk, ["node-0"], "ada", force=True)
     objects_delete(cluster.pk, [("Pod", "default", "p1")], "ada", grace_period_seconds=30)
     spec = {"taints": [{"key": "a", "effect": "NoExecute"}]}
     objects_change(cluster.pk, [("Node", "", "node-2")], lambda node: node | {"spec": spec}, "ada")

@@ -5,6 +5,7 @@ import re
 import pytest
 from django.contrib.auth.models import Permission, User
 from django.test import Client
+from msgspec.structs import replace
 
 from dashboard.clusters.forms import KIND
 from scheduler import services, store
@@ -42,7 +43,7 @@ def writer(*permissions: str) -> Client:
 def test_a_preset_changes_settings_and_backoff_together(admin_client):
     cluster = a_cluster()
     assert post(admin_client, cluster, "settings", preset="classic").status_code == 302
-    assert settings_of(cluster) == (CLASSIC.default_grace_periods(True), {**KIND, "podMaxBackoffSeconds": 60})
+    assert settings_of(cluster) == (replace(CLASSIC, grace_periods=True), {**KIND, "podMaxBackoffSeconds": 60})
     assert "preset classic" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
     post(admin_client, cluster, "settings", preset="v1.34")
     assert settings_of(cluster)[1] == KIND

@@ -20,7 +20,7 @@ def lived():
     cluster.refresh_from_db()
     then = cluster.seq
     cycle_step(cluster.pk)
-    objects_delete(cluster.pk, [("Pod", "default", "web-0")])
+    objects_delete(cluster.pk, [("Pod", "default", "web-0")], grace_period_seconds=0)
     objects_apply(cluster.pk, [a_node("node-9"), a_node("node-0", cpu="32")])
     profile_change(cluster.pk, {**KIND, "podMaxBackoffSeconds": 33})
     cluster.refresh_from_db()

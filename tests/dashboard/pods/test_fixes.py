@@ -65,7 +65,7 @@ def test_a_request_ends_when_its_time_is_over_and_the_next_goes_on(cluster, brow
 
 
 def test_the_past_is_tried_as_it_was(cluster, browser):
-    services.objects_delete(cluster.pk, [("Pod", "default", "p1")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "p1")], grace_period_seconds=0)
     services.execute(cluster.pk, Schedule())
     now = tried(cluster, browser)
     assert (now.status_code, now.json()["error"]) == (409, "Pod default/big is not Pending: it is on n1.")

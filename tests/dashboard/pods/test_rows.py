@@ -135,7 +135,7 @@ def test_a_gated_pod_gets_forecast_rows_and_a_finished_one_none(browser):
 def test_arrows_lead_through_the_attempts_of_pods_that_had_one_name_even_after_the_last_is_deleted(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[a_pod("db")])
     services.cycle_step(cluster.pk)
-    services.objects_delete(cluster.pk, [("Pod", "default", "db")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "db")], grace_period_seconds=0)
     services.objects_apply(cluster.pk, [a_pod("db", cpu="99")])
     services.cycle_step(cluster.pk)
     services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 400_000_000)
@@ -150,7 +150,7 @@ def test_arrows_lead_through_the_attempts_of_pods_that_had_one_name_even_after_t
 
     expected = [("Attempt 2 of 2", 3), ("Attempt 1 of 2", 2), ("Attempt 1", 1)]
     assert list(walk_back()) == expected
-    services.objects_delete(cluster.pk, [("Pod", "default", "db")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "db")], grace_period_seconds=0)
     assert list(walk_back()) == expected
     assert browser.get("/c/why/pods/default/db/?cycle=9").status_code == 404
 

@@ -99,7 +99,7 @@ def test_in_active_q_it_only_waits_for_its_turn():
 
 def test_a_deleted_pod_and_a_bound_pod_are_events_too():
     cluster = refused()
-    services.objects_delete(cluster.pk, [("Pod", "default", "run-0")], actor="mira")
+    services.objects_delete(cluster.pk, [("Pod", "default", "run-0")], actor="mira", grace_period_seconds=0)
     apply(cluster, a_pod("tiny", cpu="100m", priority=99))
     cluster.refresh_from_db()
     services.cycle_step(cluster.pk)

@@ -257,7 +257,7 @@ def test_room_that_is_kept_for_a_nominated_pod_is_told_as_that(browser):
     pods = [a_pod("low", cpu="4", nodeName="a", priority=1), a_pod("high", cpu="3", priority=9), a_pod("next", cpu="2")]
     one = a_cluster(nodes=0, pods=0, bound=0, name="why", more=[*nodes, *pods])
     services.cycle_step(one.pk)
-    services.objects_delete(one.pk, [("Pod", "default", "low")])
+    services.objects_delete(one.pk, [("Pod", "default", "low")], grace_period_seconds=0)
     services.cycle_step(one.pk)
     table = read_page(browser, pod="next").found.columns
     assert {table.names[row]: pods for row, pods in table.kept.items()} == {"a": ("default/high",)}
@@ -398,7 +398,7 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     )
     services.cycle_step(cluster.pk)
     assert "until `default/low-0` and `default/low-1` have terminated" in read_page(browser, pod="high").sentence
-    services.objects_delete(cluster.pk, [("Pod", "default", f"low-{at}") for at in range(2)])
+    services.objects_delete(cluster.pk, [("Pod", "default", f"low-{at}") for at in range(2)], grace_period_seconds=0)
     told = read_page(browser, pod="high")
     assert told.sentence == (
         "`default/high` will be retried when its backoff ends. It is nominated to `a` after preemption. "

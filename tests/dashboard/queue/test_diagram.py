@@ -121,7 +121,7 @@ def test_one_event_moves_many_pods_as_one_batch_and_they_leave_when_shown(load):
 def test_a_deleted_victim_and_an_ended_nomination_are_told_apart(load):
     pods = [a_pod("low", cpu="3", nodeName="node-0"), a_pod("high", cpu="3", priority=9), a_pod("mid", cpu="2")]
     cluster_id = create_cluster(pods, 1)
-    services.objects_delete(cluster_id, [("Pod", "default", "low")])
+    services.objects_delete(cluster_id, [("Pod", "default", "low")], grace_period_seconds=0)
     evicted = load()["batches"][-1]
     assert (evicted["event"], evicted["subject"]) == ("A scheduled pod was deleted", "default/low")
     for _ in range(2):

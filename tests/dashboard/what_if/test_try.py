@@ -213,11 +213,13 @@ def test_a_what_if_brings_none_of_its_assumptions(operator):
     assert describe_assumptions(edit, "fails") == "The what-if said “ok”."
 
 
-def test_a_scale_down_has_assumed_that_pods_stop_at_once(operator):
+def test_only_an_earlier_releases_scale_down_has_assumed_that_pods_stop_at_once(operator):
     create_shop(*zoned_nodes(), *running(deployment("web", 2), "a1", "b1"), grace_periods=True)
     try_question(operator, kind="scale-down")
-    assumed = describe_assumptions(Edit.objects.get(), "fails")
-    assert assumed == "The what-if said “ok”; it assumed that deleted pods stop at once."
+    edit = Edit.objects.get()
+    assert describe_assumptions(edit, "fails") == "The what-if said “ok”."
+    edit.purpose["assumptions"] = ["pods-stop-at-once"]
+    assert describe_assumptions(edit, "fails") == "The what-if said “ok”; it assumed that deleted pods stop at once."
 
 
 def test_a_verdict_that_differs_names_only_the_assumption_that_set_it(operator):

@@ -15,6 +15,7 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.services.accounts.restrictions import restrict_cluster
 from scheduler.services.analyses import what_if, what_if_tasks
 from scheduler.what_if.analysis import Analysis
+from tests.dashboard.board.edits.forecasting import finish_run
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.pages import PAGE, answer
 from tests.dashboard.what_if.trying import try_case
@@ -52,7 +53,11 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
 
 
 def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
-    seq = services.objects_delete(cluster.pk, [("Pod", "default", "bare")]).last_seq
+    services.objects_delete(cluster.pk, [("Pod", "default", "bare")])
+    unsettled = operator.get(f"{PAGE}compare/", {"base_event": cluster.seq}, follow=True)
+    assert unsettled.context["result"].verdict == "unknown"
+    finish_run(run := Cluster.objects.get(pk=cluster.pk))
+    seq = run.seq
     response = operator.get(f"{PAGE}compare/", {"base_event": cluster.seq}, follow=True)
     assert response.redirect_chain[0][0].endswith(f"?base=shop&base_event={cluster.seq}&event={seq}")
     assert (response.context["result"].verdict, "removes default/bare" in response.text) == ("ok", True)

@@ -30,7 +30,7 @@ def read_words(cluster):
 
 
 def drain(cluster, node):
-    services.nodes_drain(cluster.pk, [node])
+    services.nodes_drain(cluster.pk, [node], force=True)
 
 
 @pytest.mark.slow

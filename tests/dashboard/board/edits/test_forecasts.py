@@ -314,7 +314,7 @@ def test_a_lifecycle_hook_that_would_hold_the_update_is_a_doubt(tmp_path):
 def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
     cluster = DEMOS["rollout"]()
     finish_run(cluster)
-    services.objects_delete(cluster.pk, [("Node", "", "a-2")])
+    services.objects_delete(cluster.pk, [("Node", "", "a-2")], grace_period_seconds=0)
     assert "New pods of `shop/storefront` would be Pending for up to 30s." in forecast_last(cluster).outcome.details
     workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 2)
     assert read_answer(cluster)[1].startswith("4 pods of `shop/storefront` would be deleted")

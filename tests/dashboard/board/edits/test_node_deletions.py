@@ -3,9 +3,8 @@
 import pytest
 
 from scheduler import services
-from scheduler.admin.node_actions import describe_deletion
+from scheduler.admin.preview import forecast_node_deletion
 from scheduler.engine.objects import merge_patch
-from scheduler.models import Node
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.what_if import manifests as build
@@ -21,22 +20,14 @@ def import_web(tmp_path, unavailable=1, **metadata):
 
 @pytest.mark.sweep
 @pytest.mark.parametrize(
-    ("unavailable", "confirmed", "foreseen"),
-    [
-        (
-            1,
-            " It breaks the disruption budget of default/web.",
-            "`default/web` would be below its disruption budget for a while.",
-        ),
-        (2, "", ""),
-    ],
+    ("unavailable", "foreseen"), [(1, "`default/web` would be below its disruption budget for a while."), (2, "")]
 )
-def test_the_confirmation_and_the_forecast_name_a_broken_budget(tmp_path, unavailable, confirmed, foreseen):
+def test_the_confirmation_and_the_forecast_name_a_broken_budget(tmp_path, unavailable, foreseen):
     cluster = import_web(tmp_path, unavailable)
-    verdict = describe_deletion([Node.objects.get(name="a")])[0]
-    assert verdict == f"Verdict: ok. The deletion moves 2 pods.{confirmed}"
+    confirmed = forecast_node_deletion(cluster, ("a",)).outcome
+    assert (confirmed.verdict, confirmed.heading) == ("ok", "2 pods of `default/web` would move to `b`.")
     services.objects_delete(cluster.pk, [("Node", "", "a")])
-    assert forecast_last(cluster).outcome.reason == foreseen
+    assert forecast_last(cluster).outcome.reason == confirmed.reason == foreseen
 
 
 def test_a_drain_breaks_no_budget(tmp_path):
@@ -45,10 +36,19 @@ def test_a_drain_breaks_no_budget(tmp_path):
     assert "budget for a while" not in forecast_last(cluster).outcome.details
 
 
-def test_a_nodes_finalizer_is_not_checked(tmp_path):
+def test_a_node_that_a_finalizer_keeps_has_an_unknown_outcome(tmp_path):
     cluster = import_web(tmp_path, finalizers=["example.com/drain"])
     services.objects_delete(cluster.pk, [("Node", "", "a")])
-    assert "whether the finalizer example.com/drain drains a node first" in forecast_last(cluster).outcome.not_checked
+    outcome = forecast_last(cluster).outcome
+    text = "Node a stays Terminating: Podium does not run the controller of its finalizer example.com/drain."
+    assert (outcome.verdict, outcome.heading) == ("unknown", text)
+
+
+def test_whether_karpenter_drains_a_deleted_node_is_not_checked(tmp_path):
+    cluster = import_web(tmp_path, finalizers=["karpenter.sh/termination"])
+    services.objects_delete(cluster.pk, [("Node", "", "a")])
+    unchecked = forecast_last(cluster).outcome.not_checked
+    assert "whether the finalizer karpenter.sh/termination drains a node first" in unchecked
 
 
 @pytest.mark.slow
@@ -59,7 +59,8 @@ def test_problems_counts_a_workload_whose_new_pods_are_on_their_way(tmp_path, ad
     cluster = import_web(tmp_path)
     assert count_degraded() == 0
     services.objects_delete(cluster.pk, [("Node", "", "a")])
-    services.take_step(cluster.pk)
+    for _ in range(2):  # the pods are collected, and then replaced
+        services.take_step(cluster.pk)
     assert admin_client.get("/c/test/problems/count.json").json()["problems"] == 0
     assert count_degraded() == admin_client.get("/c/test/workloads/").context["short"] == 1
     finish_run(cluster)

@@ -10,13 +10,12 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
 from dashboard.profiles.weights import load_latest_weights, rerun_with_weights, save_weights
-from scheduler import services
+from scheduler import services, store
 from scheduler.admin import preview
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
-from scheduler.selectors import evictions
 from scheduler.services.accounts.restrictions import restrict_cluster
 from scheduler.services.edits.reruns import list_skipped_edits
 from scheduler.services.resources.profiles import set_early_pop
@@ -113,8 +112,7 @@ def scale_in_drawer(client, cluster):
 @pytest.mark.database_specific
 def test_a_step_on_another_cluster_commits_while_a_preview_of_the_past_is_open(cluster, operator, monkeypatch, form):
     other, steps = a_cluster(1, 1, 0, "other"), []
-    module, name = (preview, "forecast_edit") if form == "drawer" else (evictions, "simulate_evictions")
-    simulate = getattr(module, name)
+    simulate = preview.forecast_edit
 
     def step_other_cluster():
         try:
@@ -128,12 +126,13 @@ def test_a_step_on_another_cluster_commits_while_a_preview_of_the_past_is_open(c
             steps.append(pool.submit(step_other_cluster).result())
         return simulate(*args)
 
-    monkeypatch.setattr(module, name, hold_preview)
+    monkeypatch.setattr(preview, "forecast_edit", hold_preview)
     if form == "drawer":
         address, fields = scale_in_drawer(operator, cluster)
         assert operator.post(address, fields | {"_preview": 1}).json()["text"].startswith("If saved")
     else:
-        assert "Draining" in operator.get(f"{NODE}drain/?at={cluster.seq}&rewind=1").text
+        fields = {"action": "drain", "_selected_action": cluster.nodes.get(name="node-0").pk} | cluster.rewind
+        assert "Verdict:" in operator.post(f"/admin/scheduler/node/?cluster=demo&at={cluster.seq}", fields).text
     assert steps == [read_head(other)]
     assert steps[0] > other.seq
 
@@ -175,7 +174,7 @@ def test_a_pod_is_deleted_in_the_past_and_undo_returns(cluster, operator):
     assert operator.post(address, {"post": "yes"}).status_code == 403
     assert operator.post(address, form)["Location"] == "/c/demo/"
     edit = Edit.objects.get(replaced_seq=cluster.head)
-    assert not Pod.objects.filter(name=name).exists()
+    assert store.state_at(cluster.pk).pods[f"default/{name}"].is_terminating
     assert differences(cluster.pk) == []
     operator.post("/c/demo/undo/", {"range": f"{edit.first_seq}-{edit.last_seq}"})
     assert read_run(cluster) == old_run

@@ -108,7 +108,7 @@ def test_a_frame_has_the_entries_around_its_event_and_a_push_only_those_that_cha
     assert (kept, added["text"]) == (list(range(1, 32)), "`p0`")
 
 
-def test_gates_claims_and_a_blocked_drain_have_entries(admin_client):
+def test_gates_claims_and_a_waiting_drain_have_entries(admin_client):
     volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
     storage = [a_storage_class("disk"), a_volume("disk-1", "disk"), a_claim("data", "disk")]
     budget = an_object("policy/v1", "PodDisruptionBudget", minAvailable=1, selector={"matchLabels": {"app": "web"}})
@@ -117,10 +117,10 @@ def test_gates_claims_and_a_blocked_drain_have_entries(admin_client):
     services.objects_apply(cluster.pk, [a_pod("db", volumes=volumes, schedulingGates=[{"name": "x"}])])
     services.objects_apply(cluster.pk, [a_pod("db", volumes=volumes)])
     settle(cluster)
-    services.nodes_drain(cluster.pk, ["node-0"], ignore_budgets=False)
+    services.nodes_drain(cluster.pk, ["node-0"], force=True)
     entries = read_entries(admin_client)
     assert entries[2:7] == ["db gated", entries[3], "db ungated", "data bound to disk-1", "db → node-0"]
-    assert entries[8:] == ["db evicted from node-0", "Drain blocked on node-0"]
+    assert entries[8:] == ["db evicted from node-0", "Drain waits for a budget on node-0"]
 
 
 def test_a_mirror_has_a_chapter_for_each_five_minutes_and_says_where_its_pruned_log_begins(admin_client):
@@ -175,7 +175,7 @@ def test_an_edit_that_another_reader_folds_during_a_frame_has_its_entry(admin_cl
 
 
 def test_bare_pods_that_leave_share_an_entry(admin_client):
-    services.nodes_drain(a_cluster(1, 0, 3, "demo").pk, ["node-0"])
+    services.nodes_drain(a_cluster(1, 0, 3, "demo").pk, ["node-0"], force=True)
     assert read_entries(admin_client)[1:] == ["3 pods evicted from node-0"]
 
 
@@ -186,13 +186,13 @@ def test_bare_pods_that_leave_share_an_entry(admin_client):
             2,
             [
                 "web evicted from node-0",
-                "Drain blocked on node-0",
+                "Drain waits for a budget on node-0",
                 "web → spare",
                 "web evicted from node-0",
                 "web → spare",
             ],
         ),
-        (9, ["web: 9 evicted, 9 placed 1 at a time", "Drain blocked on node-0, meanwhile"]),
+        (9, ["web: 9 evicted, 9 placed 1 at a time", "Drain waits for a budget on node-0, meanwhile"]),
     ],
 )
 def test_evictions_that_a_budget_spreads_out_keep_their_turns(admin_client, replicas, told):

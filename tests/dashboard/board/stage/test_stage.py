@@ -172,7 +172,7 @@ def test_a_selected_pod_shows_its_cycle_or_its_filters_now(admin_client):
         assert describe(frame) == ("web-1", "bound", False)
     assert select(admin_client, "web-2")["preview"]["attempt"]["passed"] == 2
     assert select(admin_client, "web-2", hide=1)["preview"] is None
-    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")], grace_period_seconds=0)
     services.objects_apply(cluster.pk, [a_pod("web-0", nodeName="node-0")])
     assert select(admin_client, "web-0")["cycle"] is None
 

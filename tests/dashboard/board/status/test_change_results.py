@@ -71,11 +71,11 @@ def test_an_outage_keeps_its_harmed_workloads_through_its_run_and_an_inert_edit(
 @pytest.mark.slow
 def test_a_second_edit_moves_no_node_and_keeps_the_marks_of_the_first(admin_client):
     cluster = create_production()
-    services.objects_delete(cluster.pk, [("Node", "", "ip-10-0-6-103.ec2.internal")])
+    services.objects_delete(cluster.pk, [("Node", "", "ip-10-0-6-103.ec2.internal")], grace_period_seconds=0)
     take_steps(cluster, 3)
     first = read_picture(fetch_late_frame(admin_client, "outage")["picture"])["nodes"]
     pod = cluster.pods.filter(name__startswith="checkout").exclude(node_name="").first()
-    services.objects_delete(cluster.pk, [("Pod", pod.namespace, pod.name)])
+    services.objects_delete(cluster.pk, [("Pod", pod.namespace, pod.name)], grace_period_seconds=0)
     second = fetch_late_frame(admin_client, "outage")
     assert list(read_picture(second["picture"])["nodes"])[: len(first)] == list(first)
     assert "ip-10-0-6-103.ec2.internal" in first

@@ -330,7 +330,9 @@ def test_a_deletion_is_past_and_the_next_line_says_why_a_pod_woke(admin_client):
     services.objects_delete(cluster.pk, [("Pod", "default", "a")])
     line = load_line(admin_client)
     assert read_sentence(line) == "Deleted default/a. default/b would go to node-0."
-    assert read_note(line) == "Next: default/b, before its backoff ends, because ActiveQ is empty."
+    assert read_note(line) == "Next, in 30s: default/a stops, so default/b moves to ActiveQ."
+    services.objects_delete(cluster.pk, [("Pod", "default", "a")], grace_period_seconds=0)
+    assert read_note(load_line(admin_client)) == "Next: default/b, before its backoff ends, because ActiveQ is empty."
 
 
 def test_an_earlier_forecast_does_not_look_like_the_effect_of_undo(cluster, admin_client):

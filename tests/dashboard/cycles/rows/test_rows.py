@@ -167,7 +167,7 @@ def test_a_deleted_pod_is_drawn_if_nothing_else_changed_on_its_node(others, draw
 def test_between_cycles_a_row_says_what_is_free_even_below_zero():
     cluster = a_cluster(0, 0, 0, more=[a_node("a", cpu="2"), a_pod("big", cpu="2500m", nodeName="a")])
     assert load_rows(cluster)["nodes"][0]["free"][0] == "−0.5"
-    services.objects_delete(cluster.pk, [("Pod", "default", "big")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "big")], grace_period_seconds=0)
     [row] = load_rows(cluster)["nodes"]
     assert (row["free"][0], [pod["amounts"][0] for pod in row["deleted"]]) == ("2", [2500])
 
