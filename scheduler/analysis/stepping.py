@@ -169,6 +169,8 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
         return _start_controllers(state, facts, held) + _wake_autoscalers(state)
     if has_incomplete_deletions(state) or state.node_timers.down_seqs:  # a lost node changes statuses at once
         return _start_controllers(state, facts, held)
+    if state.node_timers.drains.blocked and len(state.node_timers.stops):  # or the drain would seem stuck afterwards
+        return _start_controllers(state, facts, held)
     trial = fork(state)
     _start_controllers(trial, facts, [*held, *_list_unplaceable(state)])
     if list_unblocked_drains(trial):

@@ -13,7 +13,7 @@ from dashboard.kube.completion.pods import complete_pod
 from dashboard.kube.shaping import shape_manifest
 from scheduler.engine.admission.admission import admit, assign_identity
 from scheduler.engine.clock import SECOND_US, to_rfc3339
-from scheduler.engine.commands import OWN_GRACE_PERIOD, CreateObject, DeleteObject, DrainNodes
+from scheduler.engine.commands import CreateObject, DeleteObject, DrainNodes
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.events import CycleFinished, EventRecorded, Reconciled
 from scheduler.engine.objects import api_kind, get_kind, merge_patch
@@ -140,11 +140,11 @@ class SeededRun:
     def _delete(self) -> None:
         if pods := [pod for pod in self.state.pods.values() if pod.node_name and not pod.is_terminating]:
             key = get_key("Pod", self.chance.choice(pods))
-            self._record(self.state.handle(DeleteObject(*key, grace_seconds=OWN_GRACE_PERIOD)))
+            self._record(self.state.handle(DeleteObject(*key)))
 
     def _drain(self) -> None:
         name = self.chance.choice(list(self.state.objects("Node"))).name
-        self._record(self.state.handle(DrainNodes((name,), grace_seconds=OWN_GRACE_PERIOD)))
+        self._record(self.state.handle(DrainNodes((name,), force=True)))
 
     def _uncordon(self) -> None:
         for node in [node for node in self.state.objects("Node") if node.spec.unschedulable][:1]:

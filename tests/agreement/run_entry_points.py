@@ -44,7 +44,7 @@ class Change:
         if self.action == "drain":
             return services.nodes_drain(cluster.pk, [key[2]])
         if self.action == "delete":
-            return services.objects_delete(cluster.pk, [key], grace_period_seconds=-1)
+            return services.objects_delete(cluster.pk, [key])
         if self.action == "patch":
             return services.objects_change(cluster.pk, [key], lambda old: merge_patch(old, self.manifest))
         return services.objects_apply(cluster.pk, [self.manifest])
@@ -129,17 +129,14 @@ def play_everywhere(objects, change, folder, *, grace_periods=False, controllers
     for way, play in (("Step", step_to_end), ("Run", run_to_end)):
         change.edit(cluster := create())
         states[way] = play(cluster)
-    if not grace_periods:
-        if change.question:
-            verdict, states["what-if"] = ask_and_try(cluster := create(), change.question)
-            verdicts |= {verdict, forecast_last(cluster).outcome.verdict}
-            states["Try"] = run_to_end(cluster)
-        change.edit(cluster := create())
-        verdicts.add(forecast_last(cluster).outcome.verdict)
-        states["forecast"] = get_pair(cluster, [get_last_edit(cluster)]).edited.after
+    if change.question:
+        verdict, states["what-if"] = ask_and_try(cluster := create(), change.question)
+        verdicts |= {verdict, forecast_last(cluster).outcome.verdict}
+        states["Try"] = run_to_end(cluster)
+    change.edit(cluster := create())
+    verdicts.add(forecast_last(cluster).outcome.verdict)
+    states["forecast"] = get_pair(cluster, [get_last_edit(cluster)]).edited.after
     counts = {way: count_pods(state) for way, state in states.items()}
-    for pods in () if controllers else counts.values():  # an eviction then recreates a StatefulSet's pods out of turn
-        pods.pop("app:1 Pending", None)
     assert counts == dict.fromkeys(counts, counts["Run"]), counts
     assert len(verdicts) <= 1, verdicts
     return min(verdicts, default=None), counts["Run"]

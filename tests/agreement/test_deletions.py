@@ -134,6 +134,7 @@ def test_the_forecast_of_a_deleted_cron_job_counts_its_pod(tmp_path):
     cluster.refresh_from_db()
     outcome = forecast_last(cluster).outcome
     assert (outcome.verdict, outcome.heading) == ("ok", "1 pod of `default/cron` would be gone.")
+    finish_run(cluster)
     assert not store.state_at(cluster.pk).pods
 
 
@@ -151,7 +152,7 @@ def test_only_a_pod_that_is_replaced_may_bring_back_the_pods_that_it_owned(is_re
     objects = [build.node("n1"), build.node("n2"), *owners, build.pod("worker", "n2", owner=("v1", "Pod", "web-0"))]
     assert ask(objects, "drain", nodes=("n1",), force=True, seeds=1).verdict == verdict
     cluster = import_objects(tmp_path, objects)
-    services.nodes_drain(cluster.pk, ["n1"])
+    services.nodes_drain(cluster.pk, ["n1"], force=True)
     cluster.refresh_from_db()
     assert forecast_last(cluster).outcome.verdict == verdict
     finish_run(cluster)

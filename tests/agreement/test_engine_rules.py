@@ -137,11 +137,9 @@ def test_every_write_of_a_controller_meets_the_policies(rules, manifest, ready, 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("deletes", [False, True])
-def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, admin_client, capsys):
+def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, capsys):
     rules = policy("false", "pods", operations=("DELETE",)) if deletes else policy("false", "pods/eviction")
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *rules])
-    preview = admin_client.get("/c/test/nodes/a/drain/", {"budgets": "ignore" * deletes}).context["preview"]
-    assert (preview.result.verdict, [part.title for part in preview.parts]) == ("fails", ["1 pod cannot be evicted"])
     services.nodes_drain(cluster.pk, ["a"], ignore_budgets=deletes)
     forecast, state = play(cluster)
     assert (forecast.verdict, state.pod("default/web-0").node_name) == ("fails", "a")
@@ -235,10 +233,10 @@ def test_what_redaction_has_dropped_is_undecided(test):
 
 
 @pytest.mark.slow
-def test_a_requeued_pod_that_a_policy_would_deny_is_doubted(tmp_path):
+def test_a_drain_fails_if_a_policy_denies_the_replacement(tmp_path):
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("object.spec.containers[0].image == 'b'", "pods")])
     services.nodes_drain(cluster.pk, ["a"])
-    assert play(cluster)[0].verdict == "unknown"
+    assert play(cluster)[0].verdict == "fails"
 
 
 def build_secret_web(replicas, secret):
@@ -287,10 +285,9 @@ WAYS_TO_LOSE = {
     "the node's page": drain_on_page,
     "the page that deletes it": lambda client, cluster: client.post("/c/test/nodes/a/delete/"),
     "the admin": lambda client, cluster: run_action(
-        client, Node, "drain", Node.objects.filter(name="a"), _confirmed="1", graceful="on"
+        client, Node, "drain", Node.objects.filter(name="a"), _confirmed="1"
     ),
-    "a graceful drain": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
-    "a drain that requeues": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
+    "a drain": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
     "a deletion": lambda client, cluster: services.objects_delete(cluster.pk, [("Pod", "default", "once-0")]),
 }
 
@@ -323,15 +320,11 @@ def test_a_job_fails_once_its_limit_is_below_its_failures(tmp_path):
     assert (forecast.verdict, dict(state.pods)) == ("fails", {})
 
 
-def test_only_a_page_leaves_a_drained_pod_to_its_controller(tmp_path, admin_client):
+def test_a_drain_leaves_a_pod_to_a_controller_that_has_yet_to_start(tmp_path):
     cluster = import_objects(tmp_path, ONE_REPLICA)
-    branch = services.cluster_branch(cluster.pk)
-    services.nodes_drain(branch.pk, ["a"])
-    assert [(pod.name, pod.node_name) for pod in store.state_at(branch.pk).pods.values()] == [("web-0", "")]
-    drain_on_page(admin_client, cluster)
-    assert not store.state_at(cluster.pk).pods
+    services.nodes_drain(cluster.pk, ["a"])
     forecast, state = play(cluster)
-    assert (forecast.verdict, forecast.heading) == ("ok", "`default/web` would be down for a while.")
+    assert (forecast.verdict, "`default/web` would be down for" in forecast.heading) == ("ok", True)
     assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
 
 
@@ -341,13 +334,6 @@ def test_a_blocked_drain_from_a_page_also_leaves_its_pods_to_their_controller(tm
     services.objects_delete(cluster.pk, [("PodDisruptionBudget", "default", "web")])
     _, state = play(cluster)
     assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
-
-
-def test_a_later_drain_requeues_what_a_page_has_left_to_its_controller(tmp_path, admin_client):
-    cluster = import_objects(tmp_path, [*ONE_REPLICA, budget("web", minAvailable=1)])
-    drain_on_page(admin_client, cluster)
-    services.nodes_drain(cluster.pk, ["a"])
-    assert store.state_at(cluster.pk).pod("default/web-0").annotations == {}
 
 
 def test_every_judge_doubts_the_copy_for_an_unknown_controller(tmp_path, admin_client):

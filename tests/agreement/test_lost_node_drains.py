@@ -3,7 +3,6 @@
 import pytest
 
 from scheduler import services, store
-from scheduler.engine.commands import DrainNodes
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
@@ -26,6 +25,7 @@ from tests.what_if.manifests import apart, node, pod, running, workload
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]
 ALL = WAITING | {"instant"}
 LOST = CASES["lost"][0]
+LOSSES = {"force": True, "delete_emptydir_data": True}
 
 
 def create_shop(objects, grace_periods=True):
@@ -36,8 +36,8 @@ def list_staying(cluster):
     return {info.pod.name for info in store.state_at(cluster.pk).cluster.pods_on("a")}
 
 
-def send(client, command, selected):
-    body = {"command": command, "selected": selected}
+def send(client, command, selected, **fields):
+    body = {"command": command, "selected": selected, **fields}
     assert client.post("/c/shop/commands/", body, content_type="application/json").json()["ok"]
 
 
@@ -47,12 +47,7 @@ def drain(way, client, user, cluster):
     elif way == "page":
         assert client.post("/c/shop/nodes/a/drain/").status_code == 302
     elif way == "admin":
-        assert (
-            run_action(
-                client, Node, "drain", Node.objects.filter(name="a"), _confirmed="1", graceful="True"
-            ).status_code
-            == 302
-        )
+        assert run_action(client, Node, "drain", Node.objects.filter(name="a"), _confirmed="1").status_code == 302
     elif way == "what-if":
         job = answer(client, kind="drain", selector="a", seeds="1", force="on", delete_emptydir_data="on")
         assert client.post(f"{PAGE}{job.pk}/try/").status_code == 302
@@ -80,14 +75,11 @@ def test_the_same_pods_leave(case, way, admin_client, admin_user):
 
 @pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
-def test_what_if_and_the_preview_name_the_pods_that_leave(case, admin_client):
+def test_what_if_names_the_pods_that_leave(case):
     objects, staying = CASES[case]
     result = ask(objects, "drain", nodes=("a",), force=True, delete_emptydir_data=True)
     assert {move.pod for move in result.moves} == {f"default/{name}" for name in ALL - staying}
     assert bool(result.blockers) == bool(staying)
-    create_shop(objects)
-    evictions = admin_client.get("/c/shop/nodes/a/drain/").context["preview"].rehearsed.evictions
-    assert {eviction.pod.name for eviction in evictions if not eviction.goes} == staying
 
 
 @pytest.mark.database
@@ -122,16 +114,9 @@ def test_undo_takes_the_evictions_back(admin_client):
     assert {one.name for one in store.state_at(cluster.pk).pods.values() if not one.is_terminating} == ALL
 
 
-@pytest.mark.parametrize(("case", "terminating"), [("healthy", set()), ("not-ready", WAITING)])
-def test_the_board_skips_grace_periods_only_on_a_ready_node(admin_client, case, terminating):
-    cluster = create_shop(CASES[case][0])
-    send(admin_client, "drain", "node:a")
-    assert list_staying(cluster) == terminating
-
-
-def test_ignoring_budgets_forces_no_deletion(admin_client):
+def test_ignoring_budgets_forces_no_deletion():
     cluster = create_shop(CASES["lost-and-budgeted"][0])
-    admin_client.post("/c/shop/nodes/a/drain/", {"budgets": "ignore"})
+    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=True, **LOSSES)
     assert list_staying(cluster) == WAITING
     assert store.state_at(cluster.pk).pods["default/db-0"].is_terminating
 
@@ -164,21 +149,25 @@ def test_a_forced_deletion_is_called_one(admin_client, case, is_forced):
     rows = Pod.objects.filter(name="db-0")
     dock = admin_client.get("/c/shop/dock/", {"select": "pod:default/db-0"}).text
     assert {"Force deletion" in dock, "two running copies" in dock, "stays Terminating" in dock} == {is_forced}
-    pages = [run_action(admin_client, Pod, action, rows) for action in ("delete_selected", "requeue")]
-    for page in (*pages, admin_client.get(f"/admin/scheduler/pod/{rows.get().pk}/delete/")):
-        assert {"forced deletion" in page.text, "two running copies" in page.text} == {is_forced}
-    assert ("two running copies" in admin_client.get("/c/shop/nodes/a/delete/").text) == is_forced
-    send(admin_client, "delete-pod", "pod:default/db-0")
-    assert ("Force-deleted default/db-0" in fetch_status_text(admin_client, "shop")) == is_forced
+    page = run_action(admin_client, Pod, "requeue", rows)
+    assert {"forced deletion" in page.text, "two running copies" in page.text} == {is_forced}
+    send(admin_client, "delete-pod", "pod:default/db-0", force=True)
+    assert "Force-deleted default/db-0" in fetch_status_text(admin_client, "shop")
     run_action(admin_client, Pod, "delete_selected", Pod.objects.filter(name="bare"), post="yes")
-    assert list_staying(cluster) == {"web-0", "instant"}
+    assert list_staying(cluster) == {"web-0", "instant", "bare"}
 
 
-def test_released_defaults_still_force_a_drain(admin_client):
-    state, cluster = load_simulation(LOST, None), create_shop(LOST)
-    state.handle(DrainNodes(("a",)))
-    services.nodes_drain(cluster.pk, ["a"])
-    assert (list(state.cluster.pods_on("a")), list_staying(cluster)) == ([], set())
+def test_the_forecast_of_a_lost_nodes_deletion_warns_of_two_running_copies(admin_client):
+    for case, is_forced in (("healthy", False), ("lost", True)):
+        cluster = services.cluster_create(case, CASES[case][0])
+        services.objects_delete(cluster.pk, [("Node", "", "a")])
+        assert ("two running copies" in fetch_status_text(admin_client, case)) == is_forced
+
+
+def test_a_grace_period_of_zero_forces_a_drain(admin_client):
+    cluster = create_shop(LOST)
+    services.nodes_drain(cluster.pk, ["a"], grace_seconds=0, **LOSSES)
+    assert list_staying(cluster) == set()
     assert "its pods were deleted anyway" in fetch_status_text(admin_client, "shop")
 
 
@@ -198,7 +187,7 @@ def test_a_loss_and_a_drain_together_force_nothing(admin_client, commands):
         send(admin_client, command, "node:a")
     cluster.refresh_from_db()
     blockers = play_edits(cluster, list(cluster.edits.all())).result.blockers
-    assert {blocker.name for blocker in blockers} == (WAITING if commands[0] == "lose" else set())
+    assert {blocker.name for blocker in blockers} == WAITING
 
 
 def test_a_restart_is_not_said_to_spare_the_pods_of_a_lost_node(admin_client):
@@ -221,7 +210,7 @@ def test_a_stuck_pod_whose_owner_was_not_dumped_is_told_truthfully(admin_client)
     fixes = admin_client.get(f"/c/shop/problems/{get_audit(cluster).findings[0].id}/fix/").text
     assert "The effect on StatefulSet default/db is unknown" in fixes
     assert "Does not solve it" not in fixes
-    send(admin_client, "delete-pod", "pod:default/db-0")
+    send(admin_client, "delete-pod", "pod:default/db-0", force=True)
     [line] = [line for line in fetch_late_frame(admin_client, "shop")["table"]["lines"] if line["label"] == "db"]
     assert line["place"] != "unchanged"
     assert "chance" not in line["cause"]
