@@ -11,15 +11,23 @@ from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.what_if.releases.merge import Ownership, claim_all_fields, merge_object
 
 _SERVER_FIELDS = dict.fromkeys(("uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp"))
+_REMOVED = "\0"
+"""Stands for a null in a map of labels or quantities, which a merge would turn into "" or "0"."""
 _MAX_RECORD_BYTES = 128 << 10  # half of what all annotations may have
 
 
 def apply_manifest(manifest: Manifest, stored: Manifest | None) -> Manifest:
-    """Return the object after the apply. An omitted field stays, unless the last apply set it.
+    """Return the object after the apply. An omitted field stays, unless the last apply set it. A null one goes.
 
     A status is merged too, because no kubelet is there to write a node's. Omitting it removes nothing.
     """
-    merged = manifest if stored is None else merge_object(stored, manifest, _find_ownership(manifest, stored))
+    stated = _normalize_nulls(manifest)
+    merged = manifest = _prune(stated, None)
+    if stored is not None:
+        marked = _mark_removals(stated, copy_without_nulls(stated))
+        if stored["metadata"].get("annotations"):  # kubectl always sends some, so those of others stay
+            marked["metadata"].setdefault("annotations", {})
+        merged = _prune(merge_object(stored, marked, _find_ownership(manifest, stored)), _REMOVED)
     annotations = merged["metadata"].get("annotations") or {}
     if merged == stored and isinstance(annotations, dict) and _is_only_read(manifest, annotations):
         return merged
@@ -28,6 +36,33 @@ def apply_manifest(manifest: Manifest, stored: Manifest | None) -> Manifest:
     record = msgspec.json.encode(_select_stated(manifest), order="sorted").decode() + "\n"
     annotations = merge_patch(annotations, {LAST_APPLIED: record if len(record) <= _MAX_RECORD_BYTES else None})
     return merged | {"metadata": merged["metadata"] | {"annotations": annotations or None}}
+
+
+def _normalize_nulls(manifest: Manifest) -> Manifest:
+    """Return the manifest without the nulls that remove nothing. kubectl sends a null annotation as an empty one."""
+    ignored = ("namespace", "annotations", *_SERVER_FIELDS)
+    metadata = {name: value for name, value in manifest["metadata"].items() if value is not None or name not in ignored}
+    if isinstance(annotations := metadata.get("annotations"), dict):
+        metadata["annotations"] = {name: "" if value is None else value for name, value in annotations.items()}
+    removable = manifest.keys() - {"apiVersion", "status"}
+    kept = {name: value for name, value in manifest.items() if value is not None or name in removable}
+    return kept | {"metadata": metadata}
+
+
+def _mark_removals(value: Any, without_nulls: Any) -> Any:
+    """Return the value with `_REMOVED` for each null that has a value in its copy `without_nulls`."""
+    if isinstance(value, dict):
+        return {name: _mark_removals(inner, without_nulls.get(name)) for name, inner in value.items()}
+    if isinstance(value, list):
+        return list(map(_mark_removals, value, without_nulls))
+    return _REMOVED if value is None and without_nulls is not None else value
+
+
+def _prune(value: Any, unwanted: str | None) -> Any:
+    """Return a copy without the fields that have the `unwanted` value, at any depth."""
+    if isinstance(value, dict):
+        return {name: _prune(inner, unwanted) for name, inner in value.items() if inner != unwanted}
+    return [_prune(item, unwanted) for item in value] if isinstance(value, list) else value
 
 
 def _is_only_read(manifest: Manifest, annotations: Manifest) -> bool:

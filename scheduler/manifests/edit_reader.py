@@ -1,9 +1,11 @@
 """Reads pasted or posted text for an edit. It takes what an import's reader takes, but leaves judging to the write."""
 
+from copy import deepcopy
 from dataclasses import dataclass, field
+from typing import Any
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import key_of
+from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.admit import InvalidObject, list_faults
 from scheduler.manifests.check import format_validation_error
@@ -13,6 +15,7 @@ from scheduler.manifests.items import Item
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.reading import Entry, Reader, about
 from scheduler.manifests.sources import Source
+from scheduler.manifests.spool import Place
 from scheduler.manifests.writes import Admitted, Verb, Writer
 
 LIMITS = Limits(total_bytes=4 * MIB, objects=1_000, files=100)
@@ -40,13 +43,15 @@ class EditText:
     warnings: list[str] = field(default_factory=list)
     has_duplicate_key: bool = False
     manifests: list[Manifest] = field(default_factory=list)  # of the entries
+    originals: list[Manifest] = field(default_factory=list)  # the same, with the nulls by which an apply removes fields
 
     def write(self, writer: Writer, verb: Verb) -> list[Admitted]:
         """Write the objects. Raises `InvalidText` with the errors of all of them, so the state must be a fork."""
         writes, problems = [], []
-        for entry, manifest in zip(self.entries, self.manifests, strict=True):
+        for entry, manifest, original in zip(self.entries, self.manifests, self.originals, strict=True):
+            sent = _restore_nulls(manifest, original) if verb is Verb.APPLY else manifest
             try:
-                writes.append(writer.write(manifest, verb))
+                writes.append(writer.write(sent, verb))
             except Invalid as error:
                 name = about(key_of(entry.kind, manifest))
                 problems += [
@@ -58,8 +63,32 @@ class EditText:
         return writes
 
 
+def _restore_nulls(value: Any, original: Any) -> Any:
+    if isinstance(value, dict) and isinstance(original, dict):
+        kept = {name: _restore_nulls(inner, original.get(name)) for name, inner in value.items()}
+        return kept | {name: None for name, inner in original.items() if inner is None}
+    if isinstance(value, list) and isinstance(original, list) and len(value) == len(original):
+        return list(map(_restore_nulls, value, original))
+    return value
+
+
 class _EditReader(Reader):
     trusts_servers = False
+
+    def __init__(self) -> None:
+        super().__init__(LIMITS)
+        self.originals: dict[Place, Manifest] = {}
+
+    def _put_aside(self, kind: str, manifest: Manifest, item: Item) -> Entry:
+        original = deepcopy(manifest)
+        entry = super()._put_aside(kind, manifest, item)
+        self.originals[entry.place] = original
+        return entry
+
+    def _correct(self, key: ObjectKey, entry: Entry, drops_policies: bool) -> Entry:
+        corrected = super()._correct(key, entry, drops_policies)
+        self.originals[corrected.place] = self.originals[entry.place]
+        return corrected
 
     def _validate(self, kind: str, manifest: Manifest) -> list[Invalid]:
         return []
@@ -76,7 +105,7 @@ class _EditReader(Reader):
 
 def read_edit(name: str, text: bytes, kube_version: str | None, *, keeps_lone_resources: bool = False) -> EditText:
     """Read YAML or JSON. Without `keeps_lone_resources`, a text of only unknown custom resources has no objects."""
-    reader = _EditReader(LIMITS)
+    reader = _EditReader()
     reader.keeps_lone_custom_resources = keeps_lone_resources
     reader.read([Source(name, content=text)])
     for entry in reader.entries.values():
@@ -91,4 +120,5 @@ def read_edit(name: str, text: bytes, kube_version: str | None, *, keeps_lone_re
         warnings.append(MISPLACED_CONFIGURATION)
     entries = sorted(reader.entries.values(), key=lambda entry: entry.order)
     has_duplicate_key = any(notice.code == "duplicate-key" for notice in notices)
-    return EditText(entries, [], warnings, has_duplicate_key, [entry.manifest for entry in entries])
+    manifests, originals = [entry.manifest for entry in entries], [reader.originals[entry.place] for entry in entries]
+    return EditText(entries, [], warnings, has_duplicate_key, manifests, originals)
