@@ -71,8 +71,13 @@ def translate_errors(address: Address) -> Iterator[None]:
     except api_requests.ObjectMissing as error:
         missing = address if error.key == address.key else Address(_NAMESPACES, name=error.key[2])
         raise missing.refuse(404, " not found") from None
-    except api_requests.ObjectExists:
-        raise address.refuse(409, " already exists", "AlreadyExists") from None
+    except api_requests.ObjectExists as error:
+        lead = "object is being deleted: " if isinstance(error, api_requests.ObjectTerminating) else ""
+        raise address.refuse(409, " already exists", "AlreadyExists", lead) from None
+    except api_requests.NamespaceTerminating as error:  # by this cause, controllers know not to retry
+        cause = {"reason": "NamespaceTerminating", "message": f"namespace {error.name} is being terminated"}
+        causes = [cause | {"field": "metadata.namespace"}]
+        raise address.refuse(403, f" is forbidden: {error}", causes=causes) from None
     except api_requests.BudgetExhausted as error:
         causes = [{"reason": "DisruptionBudget", "message": str(error)}]
         raise StatusError(

@@ -90,11 +90,11 @@ class Address:
     def key(self) -> ObjectKey:
         return self.resource.kind, "default" if self.resource.hides_namespace else self.namespace, self.name
 
-    def refuse(self, code: int, text: str, reason: str = "", lead: str = "") -> StatusError:
+    def refuse(self, code: int, text: str, reason: str = "", lead: str = "", **details: object) -> StatusError:
         """Return an error such as `pods "web" not found`."""
         resource = self.resource
         message = f'{lead}{resource.title} "{self.name}"{text}'
-        return StatusError(code, message, reason, name=self.name, group=resource.group, kind=resource.plural)
+        return StatusError(code, message, reason, name=self.name, group=resource.group, kind=resource.plural, **details)
 
 
 def list_resources(cluster_id: int) -> list[Resource]:

@@ -7,12 +7,13 @@ from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.admission.writes import fill_pull_policies, list_manifest_errors
 from scheduler.engine.errors import Invalid, list_added_errors
 from scheduler.engine.objects import copy_without_nulls, key_of
-from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
+from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest, read_field
 from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.service_addresses import derive_cluster_ip
 from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
 from scheduler.engine.validation.api_versions import is_built_in, is_served
+from scheduler.engine.validation.rules import forbidden
 from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values.defaults import add_default_tolerations, fill_spec_defaults
 from scheduler.engine.versions import get_served_version
@@ -64,6 +65,7 @@ def check_namespace(state: Simulation, kind: str, manifest: Manifest) -> None:
 
 def validate_update(state: Simulation, kind: str, old: Manifest, new: Manifest, *, is_resize: bool = False) -> None:
     """Raise `Invalid` if `new` may not replace `old`. Both have what an API server derives, as a client sees them."""
+    _check_finalizers(old, new)
     raise_errors(new, _list_update_errors(state, kind, old, new, is_resize))
 
 
@@ -72,10 +74,20 @@ def validate_stored_update(state: Simulation, kind: str, old: Manifest, new: Man
 
     A client could send the edit as a replacement or as a patch, which keeps defaults. Either may succeed.
     """
+    _check_finalizers(old, new)
     served = _add_lasting_defaults(kind, old)
     is_resize = resizes and kind == "Pod" and _list_resources(old) != _list_resources(new)
     if _list_update_errors(state, kind, served, new, is_resize):
         validate_update(state, kind, served, rebase_change(old, new, served)[0], is_resize=is_resize)
+
+
+def _check_finalizers(old: Manifest, new: Manifest) -> None:
+    """Raise `Invalid` if an object that is being deleted gets a finalizer."""
+    before, after = (set(read_field(one["metadata"].get("finalizers"), list[str], [])) for one in (old, new))
+    if old["metadata"].get("deletionTimestamp") and (added := sorted(after - before)):
+        names = ", ".join(f'"{name}"' for name in added)
+        rule = "no new finalizers can be added if the object is being deleted"
+        raise InvalidObject([forbidden("metadata.finalizers", f"{rule}, found new finalizers []string{{{names}}}")])
 
 
 def _list_update_errors(state: Simulation, kind: str, old: Manifest, new: Manifest, is_resize: bool) -> list[Invalid]:

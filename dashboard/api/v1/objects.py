@@ -36,7 +36,9 @@ NamespaceFilter = Annotated[str | None, functions.Query(pattern=NAME_PATTERN, de
 _GracePeriod = Annotated[
     int,
     functions.Query(
-        ge=-1, le=2**31 - 1, description="How long running pods are Terminating. -1 is each pod's own period."
+        ge=-1,
+        le=2**31 - 1,
+        description="How long running pods are Terminating: -1 is their own period, 0 forces.",
     ),
 ]
 _EXAMPLE = {
@@ -123,8 +125,8 @@ def _describe_changes(actions: Iterable[tuple[ObjectKey, str]]) -> list[dict[str
 def apply_objects(request: HttpRequest, cluster: ClusterName) -> Any:
     """Apply objects as `kubectl apply` does, all or none. The body is YAML or JSON: documents, an array or a List.
 
-    An omitted field keeps its value, unless the last apply set it. Where a value is `<masked>`, the stored value is
-    kept. Kinds that an import skips, such as Secrets, are skipped with a warning.
+    An omitted field keeps its value, unless the last apply set it, and a null removes it. Where a value is `<masked>`,
+    the stored value is kept. Kinds that an import skips, such as Secrets, are skipped with a warning.
     """
     return _write_objects(request, cluster, Verb.APPLY)
 
@@ -181,7 +183,11 @@ def delete_object(
     namespace: Namespace = "default",
     grace_period_seconds: _GracePeriod = OWN_GRACE_PERIOD,
 ) -> Any:
-    """Delete an object together with what it owns or contains. The response lists everything that was deleted."""
+    """Delete an object together with what it owns or contains.
+
+    The response lists each object that is gone as `deleted`, and each that a grace period, a pod, a claim or a
+    finalizer still holds as `terminating`.
+    """
     row = get_cluster(request, cluster, WRITE)
     key, _ = _find_object(row, kind, namespace, name)
     _require_action(request, "delete", [key])
@@ -194,6 +200,7 @@ def delete_object(
             actions[change.object_kind, change.namespace, change.name] = "deleted"
         elif isinstance(change, ObjectPatched) and read_termination(change.patch):
             actions[change.object_kind, change.namespace, change.name] = "terminating"
+    actions.setdefault(key, "terminating")  # it was so before
     return {
         "seq": committed.last_seq,
         "objects": _describe_changes(actions.items()),

@@ -34,9 +34,9 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
 from scheduler.engine.values.suffixes import MAX_PREFIX_LENGTH, SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix
 from scheduler.manifests.admit import InvalidObject
-from scheduler.services.clients.api_requests import ObjectExists, ObjectMissing
+from scheduler.services.clients.api_requests import ObjectExists, ObjectMissing, check_accepts_objects
 from scheduler.services.clients.unlogged import append_write, check_room, lock_cluster, select_leases
-from scheduler.services.writing.projection.tables import select_row
+from scheduler.services.writing.projection.tables import load_manifest
 
 _MAX_BYTES = 16 << 10
 
@@ -56,8 +56,10 @@ def create_unlogged(call: Call, address: Address, body: Any) -> Manifest:
         identity = {"name": name, "uid": str(uuid4()), "creationTimestamp": _read_clock(call, address, seq)}
         admitted = _admit(address, manifest, identity, None)
         namespace = "Namespace", "", address.namespace
-        if address.namespace not in SYSTEM_NAMESPACES and not select_row(call.cluster_id, namespace).exists():
-            raise ObjectMissing(namespace)
+        if address.namespace not in SYSTEM_NAMESPACES:
+            if (home := load_manifest(call.cluster_id, namespace)) is None:
+                raise ObjectMissing(namespace)
+            check_accepts_objects(home)
         if list_objects(call.cluster_id, parse_selection(address, {})).objects:
             raise ObjectExists("")
         check_room(call.cluster_id, address.resource.kind)
@@ -88,6 +90,8 @@ def delete_unlogged(call: Call, address: Address, options: DeleteOptions) -> Man
     with translate_errors(address), lock_cluster(call.cluster_id) as seq:
         current = _require_object(call, address)
         check_preconditions(address, current["metadata"], options.preconditions, seq)
+        if current["metadata"].get("finalizers"):
+            call.warnings.append(f"Podium does not wait for the finalizers of {address.resource.plural}")
         if not build_requester(call, is_dry_run=options.is_dry_run).is_dry_run:
             append_write(call.cluster_id, seq, address.key, None)
     return current

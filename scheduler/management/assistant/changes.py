@@ -17,12 +17,16 @@ from scheduler.engine.formatting import join_sentences, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey, get_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.placeholders import fill_placeholders
+from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.actions import FILE_ACTIONS, prepare_step
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.evictions import plan_drain
+from scheduler.engine.state.finalizers import is_held
+from scheduler.engine.state.stopping import never_stops
+from scheduler.engine.state.termination import remove_stopped_pod
 from scheduler.management.assistant.answers import Answer, Arguments, Row, join_lines
 from scheduler.management.assistant.cluster import LoadedCluster, hide_values
 from scheduler.management.assistant.questions import Workload
@@ -62,9 +66,11 @@ class _Copy:
 
     def __init__(self, cluster: LoadedCluster, before: Simulation) -> None:
         self._cluster, self._state = cluster, fork_for_run(before)
+        self._before = before
         self._written: dict[ObjectKey, Manifest] = {}
         self.events: list[Event] = []
         self.notes: list[str] = []
+        self.deleted: list[ObjectKey] = []
         self.drained: list[str] = []
         self.drains: list[Event] = []
 
@@ -73,6 +79,8 @@ class _Copy:
 
     def make_change(self, step: Step) -> None:
         state, key = self._state, key_of(kind_of(step.manifest), step.manifest)
+        if step.action == "add" and state.cluster.get(*key) and key in self.deleted:
+            self._await_deletion(key)
         if (state.cluster.get(*key) is None) != (step.action == "add"):
             hint = "already exists: use patch" if step.action == "add" else "not found: get_objects lists what there is"
             raise Invalid(f"{format_title(key)} {hint}")
@@ -83,10 +91,25 @@ class _Copy:
             elif action.takes == "name":
                 prepare_step(state, ScenarioStep(state.now_us, action.stored_name, *key))()
                 self.events += state.take_emitted()
+                self.deleted += [key] if step.action == "delete" else []
             else:
                 self._write_object(key, step)
             changed = state.changes.manifests.keys() | state.changes.patches.keys()
             self._written |= {other: state.get_manifest(other) for other in changed if state.cluster.get(*other)}
+
+    def _await_deletion(self, key: ObjectKey) -> None:
+        """Let the pods stop that the changes have deleted, as `kubectl delete` waits. Raises Invalid if `key` stays."""
+        state = self._state
+        with state.use_manifests(self.load_manifest):
+            for name in [name for name, pod in state.pods.items() if is_stopping(pod)]:
+                pod, earlier = state.pod(name), self._before.pod(name)
+                is_ours = earlier is None or not is_stopping(earlier) or ("Pod", *name.split("/")) == key
+                if pod and is_ours and not never_stops(state, pod):
+                    remove_stopped_pod(state, pod)
+        self.events += state.take_emitted()
+        if state.cluster.get(*key):
+            raise Invalid(f"{format_title(key)} stays Terminating, so its name is still taken")
+        self.deleted = [other for other in self.deleted if other != key]
 
     def _drain_node(self, name: str) -> None:
         events = self._state.handle(DrainNodes((name,), force=True, delete_emptydir_data=True))
@@ -144,6 +167,12 @@ def _describe_blocked_drains(state: Simulation, names: list[str]) -> Iterator[st
             yield f"The drain of {name} does not finish: it cannot evict {list_some(blocked)}."
 
 
+def _describe_held_objects(state: Simulation, keys: list[ObjectKey]) -> Iterator[str]:
+    held = (key for key in dict.fromkeys(keys) if (found := state.cluster.get(*key)) and is_held(found))
+    if titles := list_some(map(format_title, held)):
+        yield f"Still Terminating at the end: {titles}."
+
+
 def _name_argument(message: str) -> str:
     """Put the argument's name before an error, which begins with an index if it is about one change."""
     return f"changes{message}" if message.startswith("[") else f"changes: {message}"
@@ -194,6 +223,7 @@ def try_changes(cluster: LoadedCluster, asked: ChangesArguments, progress: Progr
         f"{verdict}: {join_sentences(doubt, strip_markup(outcome.text))}",
         *dict.fromkeys(copy.notes),
         *_describe_blocked_drains(pair.edited.after, copy.drained),
+        *_describe_held_objects(pair.edited.after, copy.deleted),
         f"Not checked: {unchecked}.",
         "",
     ]

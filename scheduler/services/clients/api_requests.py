@@ -56,6 +56,18 @@ class ObjectExists(Refused):
     """Raised when a new object has the name of another, or a pod that is to be bound has a node."""
 
 
+class ObjectTerminating(ObjectExists):
+    """Raised when the object that has the name is being deleted."""
+
+
+class NamespaceTerminating(Refused):
+    """Raised for a new object in a namespace that is being deleted."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__(f"unable to create new content in namespace {name} because it is being terminated")
+        self.name = name
+
+
 class BudgetExhausted(Refused):
     """Raised when an eviction would violate a disruption budget. It may succeed later."""
 
@@ -109,8 +121,12 @@ def create_object(requester: Requester, manifest: Manifest) -> Written:
             name = generate_name(state, prefix, kind, namespace)
         named = merge_patch(manifest, {"metadata": {"name": name}})
         if namespace not in ("", *SYSTEM_NAMESPACES):  # the API server looks for it before it validates
-            _require_object(state, ("Namespace", "", namespace))
-        write = _admit(state, named, Verb.CREATE)
+            check_accepts_objects(_require_object(state, ("Namespace", "", namespace)))
+        try:
+            write = _admit(state, named, Verb.CREATE)
+        except ObjectExists as error:
+            holder = state.cluster.get(kind, namespace, name)
+            raise (ObjectTerminating(str(error)) if holder and holder.metadata.deletion_timestamp else error) from None
         admitted = write.manifest
         admitted["metadata"]["uid"] = _choose_uid(requester.cluster_id, state, kind, admitted)
         add = partial(_save, state, write)
@@ -119,6 +135,12 @@ def create_object(requester: Requester, manifest: Manifest) -> Written:
         return admitted, add
 
     return _commit(requester, decide)
+
+
+def check_accepts_objects(namespace: Manifest) -> None:
+    """Raise `NamespaceTerminating` if the namespace is being deleted."""
+    if (metadata := namespace["metadata"]).get("deletionTimestamp"):
+        raise NamespaceTerminating(metadata["name"])
 
 
 def _admit(state: Simulation, manifest: Manifest, verb: Verb, served: ServedForms | None = None) -> Admitted:

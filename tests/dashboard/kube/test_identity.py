@@ -124,7 +124,8 @@ def test_a_recreated_claim_does_not_get_the_volume_of_its_namesake(db):
         kube.create(CLAIMS, CLAIM)
         kube.create(PODS, build_pod("a", volumes=[volume]))
         kube.run()
-        names.add(kube.get(f"{CLAIMS}/data")["spec"]["volumeName"])
+        names.add(name := kube.get(f"{CLAIMS}/data")["spec"]["volumeName"])
+        kube.patch(f"api/v1/persistentvolumes/{name}", {"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
         kube.send("DELETE", f"{PODS}/a?gracePeriodSeconds=0")
         kube.send("DELETE", f"{CLAIMS}/data")
     assert len(names) == 2

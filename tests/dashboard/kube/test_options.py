@@ -115,7 +115,8 @@ def test_an_owner_that_is_deleted_in_the_foreground_outlasts_its_pods(kube, caps
     assert describe_edit(cluster, Edit.objects.latest("first_seq")).title == "Delete: default/web"
     call_command("diagnose", "--cluster", "lab")
     assert "In progress: Pod default/web" in capsys.readouterr().out
-    require_success(kube.send("PUT", f"{path}/web", manifest))
+    metadata = {"name": "web", "finalizers": ["foregroundDeletion"]}
+    require_success(kube.send("PUT", f"{path}/web", manifest | {"metadata": metadata}))
     while kube.get(PODS)["items"]:
         assert kube.get(f"{path}/web")["metadata"]["deletionTimestamp"]
         assert take_step(cluster_id)

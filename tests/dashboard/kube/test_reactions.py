@@ -2,11 +2,11 @@
 
 import pytest
 
+from scheduler.models import KubeObject
 from scheduler.models.edit import Edit
 from scheduler.services import objects_apply
 from scheduler.services.edits.edit_wording import describe_edit
 from scheduler.services.edits.reruns import edit_at
-from scheduler.services.resources.objects import objects_delete
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster
@@ -35,9 +35,9 @@ def start_claim_user(kube):
     kube.run()
 
 
-def test_a_deletion_without_a_grace_period_removes_a_claim_at_once(kube):
+def test_a_model_removes_a_claim_in_use_at_once(kube):
     start_claim_user(kube)
-    objects_delete(kube.cluster.pk, [("PersistentVolumeClaim", "default", "data")])
+    KubeObject.objects.get(kind="PersistentVolumeClaim").delete()
     assert read_statuses(kube) == ["Released"]
 
 
@@ -105,12 +105,6 @@ def test_only_one_priority_class_is_the_default(kube):
     kube.create(path, {"metadata": {"name": "next"}, "value": 2})
     assert "first is already marked as default" in kube.patch(f"{path}/next", {"globalDefault": True}).json()["message"]
     require_success(kube.patch(f"{path}/first", {"description": "Still the default."}))
-
-
-def test_a_deletion_that_would_wait_in_kubernetes_is_warned_of(kube):
-    kube.create(PODS, build_pod("web"))
-    assert "finalizers" in kube.patch(f"{PODS}/web", {"metadata": {"finalizers": ["example.com/keep"]}})["Warning"]
-    assert "Warning" not in kube.patch(f"{PODS}/web", {"metadata": {"labels": {"tier": "front"}}})
 
 
 @pytest.mark.slow

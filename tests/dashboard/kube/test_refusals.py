@@ -71,7 +71,7 @@ def test_a_drain_keeps_its_refusal_through_its_other_evictions_and_redo(kube, cl
 def test_it_ends_when_the_budget_would_allow_the_eviction(kube, cluster, django_assert_num_queries):
     kube.create(PODS, build_pod("c", labels={"app": "api"}))
     evict(kube, **DRAIN)
-    assert tell(cluster) == BLOCKED
+    assert tell(cluster) == BLOCKED.replace("is **blocked**", "**waits**")
     kube.run()
     cluster.refresh_from_db()
     with store.keep_summaries():
@@ -92,7 +92,7 @@ def test_two_budgets_refuse_whatever_they_allow(kube, cluster):
 def test_podiums_own_drain_is_told_at_the_end_of_its_run_until_the_next_command(kube, cluster):
     kube.create(PODS, build_pod("waiting"))
     for _ in range(2):  # the second drain finds the node cordoned
-        services.nodes_drain(cluster.pk, ["node-1"], ignore_budgets=False)
+        services.nodes_drain(cluster.pk, ["node-1"], force=True)
         assert tell(cluster) == ""
         kube.run()
         assert tell(cluster) == BLOCKED

@@ -19,7 +19,7 @@ from scheduler.models import Event
 from tests import twins
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.scheduler.assistant_client import Assistant
-from tests.scheduler.builders import a_claim, a_storage_class
+from tests.scheduler.builders import a_claim, a_pod, a_storage_class
 from tests.scheduler.commands import run, written
 from tests.sensitive import CANARY, build_container, build_objects
 from tests.services import ROOT
@@ -381,3 +381,21 @@ def test_deleting_a_node_of_a_stored_cluster_counts_against_budgets():
     services.cluster_create("c", objects, settings={"controllers": True, "grace_periods": True})
     answer = Assistant("--cluster", "c").ask("try_changes", changes=[change("delete", "Node", "a")])
     assert "default/web would be below its disruption budget" in answer["text"]
+
+
+@pytest.mark.django_db
+@pytest.mark.sqlite_only
+def test_a_change_waits_for_a_deletion_unless_a_finalizer_holds_it():
+    free, held = a_pod("free", nodeName="a"), a_pod("held", nodeName="a")
+    held["metadata"]["finalizers"] = ["example.com/keep"]
+    services.cluster_create("c", [node("a"), free, held])
+    assistant = Assistant("--cluster", "c")
+
+    def recreate(name):
+        return [change("delete", "Pod", name), {"action": "add", "object": a_pod(name, cpu="1")}]
+
+    assert "Terminating" not in assistant.ask("try_changes", changes=recreate("free"))["text"]
+    assert "Still Terminating at the end: " in assistant.ask("try_changes", changes=recreate("held")[:1])["text"]
+    assert "stays Terminating, so its name is still taken" in assistant.get_error(
+        "try_changes", changes=recreate("held")
+    )
