@@ -201,7 +201,7 @@ def main() -> int:
         check_redis_is_verified(team)
         check_workers(team, client)
         cluster_id = kill_test.make_cluster()
-        run_start(cluster_id, speed=5)
+        run_start(cluster_id, speed=5, until="")
         kill_each(team, client, cluster_id)
         run_pause(cluster_id)
         problems = find_lost_uploads(client)

@@ -244,7 +244,7 @@ def run(setup: Setup, roles: list[str], times: int) -> int:
     person = Person(setup.port)
     for role in ("redis", "worker", "runner", "web"):
         setup.start(role)
-    run_start(cluster_id, speed=20)
+    run_start(cluster_id, speed=20, until="")
     wait_for("the first step is acknowledged", person.step)
     for role in roles:
         seconds = [kill_once(setup, person, cluster_id, role) for _ in range(times)]

@@ -202,7 +202,7 @@ def measure_play(baseline: Path | None, directory: Path, runs: int) -> None:
 
     for title, run, arguments in (
         ("500 Steps", play, ("shell", "--command", _STEPS)),
-        ("Run", play, ("run", "measured")),
+        ("Run", play, ("run", "measured", "--until", "idle")),
         ("simulate", run_command, ("simulate", "-f", str(dump), "-f", str(workload))),
     ):
         _compile_bytecode(arguments, baseline, run)

@@ -86,7 +86,7 @@ def import_page(request: HttpRequest) -> HttpResponseBase:
         readings = read_messages(pasted, anonymise=form.cleaned_data["anonymise"])
         return show(request, "imports/messages.html", "import", **build_reading_context(readings))
     elif form.is_valid():
-        arguments = {"keyed_draws": True, "resume": "if-recorded", **form.arguments()}
+        arguments = {"keyed_draws": "unless-recorded", **form.arguments()}
         job = import_jobs.import_start(request.user, form.cleaned_data["name"], **arguments)
         return _redirect_to_job(request, job, opens_board="sample" in arguments)
     if request.method == "POST" and _is_scripted(request):

@@ -61,7 +61,7 @@ def record_run(state: Simulation, *, is_masked: bool) -> RecordedRun:
     settings = {name: getattr(state.settings, name) for name in _SETTINGS}
     if not state.settings.own_schedulers:  # earlier releases would refuse the name
         del settings["own_schedulers"]
-    settings |= {name: False for name, value in settings.items() if value is msgspec.UNSET}
+    settings |= {name: False for name, value in settings.items() if value is msgspec.UNSET or value is None}
     queue = (*state.queue.in_flight.pods, *(queued.key for queued in state.queue.list_queue(ACTIVE)))
     steps = [step for _, step in state.agenda.steps() if step.action in LOADABLE_ACTIONS]
     if is_masked:
@@ -114,6 +114,8 @@ def parse_run(value: Any) -> RecordedRun:
     for name, setting in run.settings.items():
         if name not in _SETTINGS:
             raise Invalid("is not a setting of a run", f"settings.{name}")
+        if setting is None:
+            raise Invalid("must be true or false", f"settings.{name}")
         if name != "own_schedulers" and not 0 <= setting <= _LONGEST_SETTING_US:
             raise Invalid("must be from 0 to 24 hours, in microseconds", f"settings.{name}")
     for index, step in enumerate(run.scenario):

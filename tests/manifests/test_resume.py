@@ -111,7 +111,7 @@ def test_only_a_deletion_leaves_a_history_of_names(export):
     assert "the history that decides new names" in export(cluster).err
 
 
-def test_only_the_browser_and_those_who_ask_resume(
+def test_every_import_resumes_unless_it_is_told_not_to(
     export, capsys, settings, tmp_path, admin_client, admin_user, monkeypatch
 ):
     settings.DATA_DIR = tmp_path
@@ -120,11 +120,12 @@ def test_only_the_browser_and_those_who_ask_resume(
     plan(cluster, [{"at": "1s", "object": a_pod("late")}])
     file = tmp_path / "export.json"
     file.write_text(export(cluster).out)
-    run(capsys, "import_cluster", "plain", "-f", file)
+    run(capsys, "import_cluster", "plain", "-f", file, "--no-resume")
+    run(capsys, "import_cluster", "default", "-f", file)
     run(capsys, "import_cluster", "resumed", "-f", file, "--resume")
-    run(capsys, "import_cluster", "keyed", "-f", file, "--resume", "--keyed-draws")
+    run(capsys, "import_cluster", "keyed", "-f", file, "--keyed-draws")
     admin_client.post("/import/", {"name": "browser", "text": file.read_text()})
-    for name, options in ("api-plain", {}), ("api", {"resume": True}):
+    for name, options in ("api-plain", {"resume": False}), ("api-default", {}), ("api", {"resume": True}):
         with file.open("rb") as upload:
             ApiClient(admin_user).post("/imports", {"name": name, "file": upload, **options})
     for job in Job.objects.all():
@@ -134,7 +135,7 @@ def test_only_the_browser_and_those_who_ask_resume(
         name: (state.seed, len(state.agenda), bool(state.settings.keyed_draws)) for name, state in states.items()
     } == {
         **dict.fromkeys(("plain", "api-plain"), (1, 0, False)),
-        **dict.fromkeys(("resumed", "browser", "api"), (7, 1, False)),
+        **dict.fromkeys(("default", "resumed", "browser", "api-default", "api"), (7, 1, False)),
         "keyed": (7, 1, True),
     }
 
@@ -144,7 +145,7 @@ def test_an_input_without_one_run_is_imported_as_it_is(export):
     Mirror.objects.create(cluster=mirror)
     text = export(mirror).out
     assert "records no run" in list_warnings(resume(text))
-    quiet = resume(text, "quiet", resume="if-recorded", keyed_draws=True)
+    quiet = resume(text, "quiet", resume="if-recorded", keyed_draws="unless-recorded")
     assert ("records" in list_warnings(quiet), store.state_at(quiet.cluster.pk).settings.keyed_draws) == (False, True)
     texts = [export(a_cluster(1, 0, 0, seed=seed)).out for seed in (2, 3)]
     both = resume("".join(texts), "both")

@@ -79,7 +79,7 @@ class NewCluster(Input):
     configuration: dict[str, Any] | str | None = Field(
         None, description="A scheduler configuration in any form that `--config` takes, as an object or as text."
     )
-    keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")
+    keyed_draws: bool = Field(True, description="Draw names and ties per pod, so that an edit redraws no others.")
 
 
 class NewBranch(Input):
@@ -111,13 +111,19 @@ def describe_clusters(clusters: list[Cluster]) -> list[dict[str, Any]]:
                 "state": str(one.wanted),
                 "speed": one.current_speed,
                 "until": one.until,
-                "reason": one.wanted_reason,
+                "reason": _explain_stop(one),
             },
             "parent": parents.get(one.parent_id or 0),
             "mirror": _describe_mirror(one),
         }
         for one in map(correct_run_state, clusters)
     ]
+
+
+def _explain_stop(cluster: Cluster) -> str:
+    """Return why the last run stopped. One that is `done` may store no reason."""
+    has_ended = cluster.wanted == Cluster.Wanted.PAUSED and cluster.is_live and cluster.until_seq == cluster.seq
+    return cluster.wanted_reason or ("Nothing is left to step." if has_ended else "")
 
 
 def describe_cluster(cluster_id: int) -> dict[str, Any]:
@@ -142,7 +148,7 @@ def create_cluster(request: HttpRequest, body: NewCluster) -> Any:
     require_permissions(request, IMPORT)
     check_cluster_name(request.user, body.name)
     options = body.model_dump()
-    settings = Settings().switch_keyed_draws(on=options.pop("keyed_draws"))
+    settings = Settings(keyed_draws=options.pop("keyed_draws"))
     if body.configuration:
         text = body.configuration if isinstance(body.configuration, str) else json.dumps(body.configuration)
         options["configuration"], notices = read_configuration_text("configuration", text, drops_unknown_plugins=False)

@@ -17,6 +17,7 @@ from scheduler.models import Cluster, Job
 from scheduler.services.accounts.access import IMPORT, REPLACE
 from scheduler.services.accounts.restrictions import check_cluster_name, get_own_imports
 from scheduler.services.loading import import_jobs
+from scheduler.services.loading.resuming import choose_resume
 from scheduler.services.resources.clusters import validate_cluster
 
 router = Router(tags=["Imports"])
@@ -32,7 +33,9 @@ class ImportOptions(Schema):
     anonymise: bool = Field(False, description="Replace names and drop what scheduling does not read.")
     node_groups: list[str] = Field([], description="Size limits of cluster-autoscaler's groups, as `NAME:MIN:MAX`.")
     keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")
-    resume: bool = Field(False, description="Use the seed, clock, settings and scenario that an export records.")
+    resume: bool | None = Field(
+        None, description="Use the seed, clock, settings and scenario that an export records. Default: if it has them."
+    )
 
 
 class Progress(Schema):
@@ -117,7 +120,7 @@ def start_import(
     )
     if not form.is_valid():
         raise InvalidObject([Invalid(str(errors[0]), field) for field, errors in form.errors.items()])
-    arguments = {"keyed_draws": options.keyed_draws, "resume": "always" if options.resume else "never"}
+    arguments = {"keyed_draws": options.keyed_draws, "resume": choose_resume(options.resume)}
     job = import_jobs.import_start(request.user, options.name, **arguments, **form.arguments())
     return Status(202, _describe_job(job))
 

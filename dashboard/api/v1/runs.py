@@ -14,6 +14,7 @@ from dashboard.board.commands import NO_RUNNER, NOTHING_TO_POP
 from scheduler import execution, services
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import strip_markup
+from scheduler.engine.simulation.until import DONE
 from scheduler.selectors.cycles import cycle_record
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
@@ -39,7 +40,7 @@ class NextResult(Schema):
 class RunOptions(Input):
     speed: float = Field(0, ge=0, le=FASTEST, description="Virtual seconds per second; 0 is maximum speed.")
     until: str = Field(
-        "", max_length=400, pattern=TEXT_PATTERN, description="Stop conditions, such as `idle` or `bound:shop/web`."
+        DONE, max_length=400, pattern=TEXT_PATTERN, description="Stop conditions, such as `done` or `bound:shop/web`."
     )
 
 

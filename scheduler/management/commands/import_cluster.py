@@ -2,7 +2,7 @@
 
 import json
 import sys
-from argparse import ArgumentParser
+from argparse import ArgumentParser, BooleanOptionalAction
 from contextlib import suppress
 from typing import Any, NoReturn
 
@@ -35,6 +35,7 @@ from scheduler.manifests.live.kubeconfig import Context, find_context
 from scheduler.manifests.report import Report
 from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.loading.imports import Imported, cluster_import
+from scheduler.services.loading.resuming import choose_resume
 from scheduler.services.writing.snapshot_analyses import analyze_snapshot
 
 INTERRUPTED = 130
@@ -64,7 +65,9 @@ class Command(PodiumCommand):
         add_nodes_option(parser)
         parser.add_argument("--controllers", action="store_true", help="switch the workload controllers on")
         parser.add_argument(
-            "--resume", action="store_true", help="use the seed, clock, settings and scenario that an export records"
+            "--resume",
+            action=BooleanOptionalAction,
+            help="use the seed, clock, settings and scenario that an export records (default: if it has them)",
         )
         add_grace_option(parser)
         add_draws_option(parser)
@@ -101,7 +104,7 @@ class Command(PodiumCommand):
                     grace_periods=options["grace_periods"],
                     keyed_draws=options["keyed_draws"],
                     nodes=read_nodes_option(options),
-                    resume="always" if options["resume"] else "never",
+                    resume=choose_resume(options["resume"]),
                     own_schedulers=options["own_scheduler"],
                 )
         except (FileError, Unreadable) as error:

@@ -36,9 +36,8 @@ class Command(PodiumCommand):
         parser.add_argument(
             "--until",
             action="append",
-            default=[],
             metavar="CONDITION",
-            help="stop when this condition is met; may be repeated",
+            help="stop when this condition is met; may be repeated (default: done)",
         )
         parser.add_argument("--max-cycles", type=int, metavar="N", help="stop after at most N cycles")
         parser.add_argument(
@@ -51,14 +50,15 @@ class Command(PodiumCommand):
 
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["cluster"])
+        wanted = list(options["until"] or [until.DONE])
         if (max_cycles := options["max_cycles"]) is not None:
-            options["until"].append(f"cycle=+{max_cycles}")
+            wanted.append(f"cycle=+{max_cycles}")
         warn_if_unsupported(options["kube_version"])
         first_seq = cluster.seq
         try:
             if options["kube_version"]:
                 change_version(cluster.pk, options["kube_version"])
-            conditions = run_start(cluster.pk, options["speed"], ",".join(options["until"]))
+            conditions = run_start(cluster.pk, options["speed"], ",".join(wanted))
             cluster = wait_until_paused(cluster.pk)
         except KeyboardInterrupt:
             run_pause(cluster.pk)

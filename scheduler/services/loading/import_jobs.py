@@ -325,7 +325,7 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", uploads: list[So
         anonymise=wanted.get("anonymise", False),
         redact=wanted.get("redact", False),
         keyed_draws=wanted.get("keyed_draws", False),
-        resume=wanted.get("resume", "never"),
+        resume=wanted.get("resume", "if-recorded"),
         supplied=msgspec.convert(wanted.get("supplied", {}), SuppliedInputs),
         actor=actor,
         progress=report_progress,

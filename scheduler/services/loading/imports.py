@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, TypedDict, Unpack
+from typing import Any, Literal, TypedDict, Unpack
 
 import msgspec
 from django.db import OperationalError
@@ -106,9 +106,9 @@ def cluster_import(
     configuration_notices: Sequence[Notice] = (),
     controllers: bool = False,
     grace_periods: bool | None = None,
-    keyed_draws: bool = False,
+    keyed_draws: bool | Literal["unless-recorded"] = False,
     nodes: StarterNodes | None = None,
-    resume: resuming.Resume = "never",
+    resume: resuming.Resume = "if-recorded",
     own_schedulers: Collection[str] = (),
 ) -> Imported:
     """Import a new cluster from files or a kubeconfig context. Any error prevents storing it, unless `skip_invalid`.
@@ -117,8 +117,8 @@ def cluster_import(
     if a disk is full or not writable, or a live cluster cannot be read. `before_commit` receives the complete result,
     and an exception from it rolls everything back. Raises `Invalid` if `supplied` does not suit the cluster.
 
-    `configuration`, with the warnings from reading it, and `grace_periods` override those of the input.
-    `resume` says whether to continue the run that an export records.
+    `resume` says whether to continue the run that an export records. `configuration`, with the warnings from reading
+    it, `controllers`, `grace_periods` and `keyed_draws` override those of the input.
     """
     validate_cluster(Cluster(name=name), replace)
     reader = Reader(limits, progress)
@@ -163,7 +163,7 @@ def cluster_import(
         settings = _build_settings(reader, kube_version, run).replace_coverage(reader.coverage.add_omissions(notices))
         if controllers:
             settings = msgspec.structs.replace(settings, controllers=True)
-        if keyed_draws and not (run and resume == "if-recorded"):
+        if keyed_draws and not (run and keyed_draws == "unless-recorded"):
             settings = settings.switch_keyed_draws(on=True)
         if grace_periods is not None:
             settings = msgspec.structs.replace(settings, grace_periods=grace_periods)

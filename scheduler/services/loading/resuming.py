@@ -30,10 +30,15 @@ from scheduler.services.writing.commit import execute
 from scheduler.services.writing.projection.tables import load_manifest
 
 Resume = Literal["never", "always", "if-recorded"]
-"""With "always", an input without a run gets a warning, and options override the run's settings."""
+"""With "always", an input without a run gets a warning."""
 
 _NO_RUN = Notice("The input records no run, so none is resumed.", code="run-unused")
 _SCENARIO_DROPPED = Notice("The scenario cannot be anonymised and is not used.", code="scenario-unused")
+
+
+def choose_resume(is_wanted: bool | None) -> Resume:
+    """Return the mode for an option that a user has switched on, switched off or left out."""
+    return "if-recorded" if is_wanted is None else "always" if is_wanted else "never"
 
 
 def select_run(reader: Reader, resume: Resume, *, is_redacted: bool) -> RecordedRun | None:

@@ -20,13 +20,14 @@ _log = logging.getLogger(__name__)
 
 
 def run_start(
-    cluster_id: int, speed: float | None = None, until: str = "", *, steps_per_second: int | None = None
+    cluster_id: int, speed: float | None = None, until: str = stopping.DONE, *, steps_per_second: int | None = None
 ) -> str:
     """Ask the runner to run the simulation, and return the stop conditions in normalized form.
 
     `speed` is in virtual seconds per real second; 0 is the maximum and None keeps the current speed. `until` lists
-    conditions, any of which stops the run (see `engine.simulation.until`). With `steps_per_second`, this run skips
-    waits and ignores the speed; 0 is at once. Raises `Invalid`.
+    conditions, any of which stops the run (see `engine.simulation.until`). Without any, it ends when idle, or at a set
+    speed waits for new pods. With `steps_per_second`, this run skips waits and ignores the speed; 0 is at once.
+    Raises `Invalid`.
     """
     with store.reading(cluster_id) as simulation:
         seq, conditions = simulation.seq, stopping.parse(until, simulation)

@@ -9,6 +9,7 @@ from django.db import OperationalError
 
 from scheduler import execution, services
 from scheduler.engine.objects.sensitive_values import MASK
+from scheduler.management.running import wait_until_paused
 from scheduler.models import Cluster, Event, KubeObject, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services.accounts.restrictions import restrict_cluster
@@ -16,7 +17,7 @@ from scheduler.services.loading import import_jobs
 from tests.dashboard.imports.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user
-from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.builders import a_cluster, a_deployment, a_pod
 from tests.scheduler.playing import is_keyed
 from tests.scheduler.what_if_tasks import run_waiting_tasks
 from tests.sensitive import CANARY, build_pod
@@ -186,7 +187,20 @@ def test_a_run_needs_a_runner_and_can_be_paused(api, cluster, monkeypatch):
     monkeypatch.setattr(execution, "alive", lambda role: True)
     run = api.send("/clusters/demo/run", {"speed": 2, "until": "idle"}).json()["run"]
     assert run == {"state": "running", "speed": 2, "until": "idle", "reason": ""}
-    assert api.post("/clusters/demo/pause").json()["run"]["state"] == "paused"
+    run = api.post("/clusters/demo/pause").json()["run"]
+    assert (run["state"], run["reason"]) == ("paused", "")
+
+
+@pytest.mark.django_db(transaction=True)
+def test_a_run_gives_workloads_their_pods_and_says_that_it_has_ended(api, monkeypatch):
+    cluster = a_cluster(pods=0, bound=0, name="demo", more=[a_deployment(2)])
+    for reason in ("Controllers were switched on", "Nothing is left to step."):
+        with monkeypatch.context() as patched:
+            patched.setattr(execution, "alive", lambda role: True)
+            assert api.send("/clusters/demo/run").json()["run"]["until"] == "done"
+        wait_until_paused(cluster.pk)
+        assert api.get("/clusters/demo").json()["run"]["reason"].startswith(reason)
+    assert cluster.pods.exclude(node_name="").count() == 2
 
 
 @pytest.mark.slow
@@ -251,11 +265,11 @@ def test_an_import_that_stores_nothing_has_failed(api):
     assert read_error(ApiClient(create_user("other", "operator")).get(f"/imports/{job['id']}"), 404)
 
 
-@pytest.mark.parametrize("options", [{}, {"keyed_draws": True}])
-def test_a_new_cluster_has_keyed_draws_only_if_asked(api, options):
+@pytest.mark.parametrize("options", [{}, {"keyed_draws": True}, {"keyed_draws": False}])
+def test_an_empty_cluster_has_keyed_draws_by_default_and_an_import_if_asked(api, options):
     run_import(api, a_file(), **options)
     api.send("/clusters", {"name": "empty", **options})
-    assert is_keyed("new") == is_keyed("empty") == bool(options)
+    assert (is_keyed("new"), is_keyed("empty")) == (any(options.values()), all(options.values()))
 
 
 def test_an_unknown_import_option_is_refused(api):

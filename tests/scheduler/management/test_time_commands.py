@@ -4,7 +4,7 @@ import pytest
 from django.core.management import CommandError, call_command
 
 from scheduler.models import Cluster
-from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.builders import a_cluster, a_deployment, a_pod
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.above_the_store]
 STEP = "- at: 10s\n  object: {kind: Pod, metadata: {name: late}, spec: {containers: [{name: c, image: c}]}}\n"
@@ -21,9 +21,16 @@ def test_a_run_without_a_runner_is_driven_here_until_its_condition(capsys):
         "Stopped: default/web-1 was scheduled.\n"
     )
     assert told(capsys, "run", cluster.name, "--max-cycles", "1").startswith("Stopped: cycle 3 is complete.")
-    assert told(capsys, "run", cluster.name).startswith("Simulation finished: no Pending pods.")
+    assert told(capsys, "run", cluster.name).startswith("Nothing is left to step. 6 pods are on nodes.")
     cluster.refresh_from_db()
     assert (cluster.wanted, cluster.lease_holder) == (Cluster.Wanted.PAUSED, "")
+
+
+@pytest.mark.parametrize(("options", "bound"), [((), 2), (("--max-cycles", "9"), 2), (("--until", "idle"), 0)])
+def test_a_run_gives_workloads_their_pods_unless_it_is_told_where_to_end(capsys, options, bound):
+    cluster = a_cluster(pods=0, bound=0, more=[a_deployment(2)])
+    told(capsys, "run", cluster.name, *options)
+    assert cluster.pods.exclude(node_name="").count() == bound
 
 
 @pytest.mark.sweep

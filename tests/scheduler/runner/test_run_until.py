@@ -95,7 +95,7 @@ def test_a_pause_forgets_the_condition():
     cluster = a_cluster()
     run_start(cluster.pk, 0, "cycle=1")
     run_pause(cluster.pk)
-    run_start(cluster.pk, 0)
+    run_start(cluster.pk, 0, "")
     driven(cluster)
     assert cluster.wanted_reason.startswith("Simulation finished")
 

@@ -37,7 +37,7 @@ __all__ = ["runner"]
 
 def test_a_run_places_every_pod_and_pauses_itself(runner):
     cluster = a_cluster(nodes=3, pods=5, more=[a_pod("huge-0", cpu="64")])
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     assert Pod.objects.filter(cluster=cluster, name__startswith="web", node_name="").count() == 0
     assert cluster.wanted_reason == "Simulation finished: 1 Unschedulable."
@@ -49,7 +49,7 @@ def test_a_run_decides_as_single_steps_do(runner):
     stepped, ran = a_cluster(pods=6, name="stepped"), a_cluster(pods=6, name="ran")
     for _ in range(6):
         execute(stepped.pk, Schedule())
-    run_start(ran.pk, speed=0)
+    run_start(ran.pk, speed=0, until="")
     turns(runner, ran)
     nodes = [dict(Pod.objects.filter(cluster=one).values_list("name", "node_name")) for one in (stepped, ran)]
     assert nodes[0] == nodes[1]
@@ -77,7 +77,7 @@ def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(run
 def test_flat_out_a_run_lives_through_what_controllers_do(runner):
     cluster = a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True))
     objects_apply(cluster.pk, [a_united_deployment(4)])
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     pods = Pod.objects.filter(cluster=cluster)
     assert [pod.status for pod in pods] == ["Running"] * 4
@@ -87,7 +87,7 @@ def test_flat_out_a_run_lives_through_what_controllers_do(runner):
 
 def test_the_rollout_demo_makes_its_pods_in_three_zones(runner):
     cluster = rollout_create()
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     nodes = Pod.objects.filter(cluster=cluster).values_list("node_name", flat=True)
     assert sorted(name[0] for name in nodes) == ["a", "a", "a", "a", "b", "b", "b", "c"]
@@ -97,7 +97,7 @@ def test_flat_out_a_run_waits_until_pods_of_a_full_subset_have_moved(runner):
     strategy = {"scheduleStrategy": {"type": "Adaptive"}}
     cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
     objects_apply(cluster.pk, [a_united_deployment(3, cpu="3", topology=strategy)])
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     assert Pod.objects.filter(cluster=cluster, labels__contains="subset-name=b").count() == 2
     assert 30 * SECOND_US < cluster.now_us - cluster.start_us < 62 * SECOND_US
@@ -106,7 +106,7 @@ def test_flat_out_a_run_waits_until_pods_of_a_full_subset_have_moved(runner):
 def test_flat_out_a_run_ends_where_a_controller_fails_for_ever(runner):
     cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
     objects_apply(cluster.pk, [a_united_deployment(3, annotations={"podium.dev/fail-create": "a"})])
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     assert Event.objects.filter(cluster=cluster, kind="Reconciled").count() > 5
     assert cluster.now_us - cluster.start_us < 62 * SECOND_US
@@ -124,14 +124,14 @@ def test_a_cluster_that_is_paused_is_left_alone(runner):
 def test_a_run_finishes_the_cycle_that_a_person_left_open(runner):
     cluster = a_cluster(pods=2)
     cycle_step_phase(cluster.pk)
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     assert Pod.objects.filter(cluster=cluster, node_name="").count() == 0
 
 
 def test_one_runner_leaves_alone_what_another_holds(runner):
     cluster = a_cluster()
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     assert lease.take(cluster.pk, "another")
     runner.turn()
     assert runner._runs == {}
@@ -148,7 +148,7 @@ def test_of_many_runners_that_reach_for_a_lease_one_gets_it():
 
 def test_a_runner_that_lost_its_lease_stops_driving(runner):
     cluster = a_cluster()
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     (mine,) = runner._runs.values()
     Cluster.objects.filter(pk=cluster.pk).update(lease_holder="another", lease_expires=timezone.now() + lease.LEASE)
@@ -177,7 +177,7 @@ class NoFailures:
 def test_at_a_speed_the_virtual_clock_follows_the_real_one(runner):
     cluster = a_cluster(nodes=1, pods=0, more=[a_pod("huge-0", cpu="64")])
     start_us = cluster.now_us
-    run_start(cluster.pk, speed=10)
+    run_start(cluster.pk, speed=10, until="")
     runner.turn()
     cluster.refresh_from_db()
     assert Event.objects.filter(cluster=cluster, kind="CycleFinished").count() == 1
@@ -192,7 +192,7 @@ def test_at_a_speed_the_virtual_clock_follows_the_real_one(runner):
 
 def test_at_a_hundredth_of_the_speed_a_cycle_takes_a_second(runner):
     cluster = a_cluster(nodes=2, pods=4)
-    run_start(cluster.pk, speed=0.01)
+    run_start(cluster.pk, speed=0.01, until="")
     runner.turn()
     done = Event.objects.filter(cluster=cluster, kind="CycleFinished")
     assert done.count() <= 1  # the first may start at once
@@ -205,7 +205,7 @@ def test_at_a_hundredth_of_the_speed_a_cycle_takes_a_second(runner):
 
 def test_slow_motion_slows_cycles_and_no_wait(runner):
     slow, real = (a_cluster(nodes=1, pods=0, more=[a_pod("huge-0", cpu="64")], name=name) for name in ("slow", "real"))
-    run_start(slow.pk, speed=0.01)
+    run_start(slow.pk, speed=0.01, until="")
     runner.turn()
     for _ in range(3):  # a cycle, the wait for the flush, the next cycle, which begins at the flush
         at_speed(runner, slow, 1.1)
@@ -216,7 +216,7 @@ def test_slow_motion_slows_cycles_and_no_wait(runner):
     assert (one._pace.rate, one._pace.awaited_us) == (pytest.approx(110, rel=0.01), slow.start_us + 660 * SECOND_US)
     run_pause(slow.pk)
     turns(runner, slow)
-    run_start(real.pk, speed=1)
+    run_start(real.pk, speed=1, until="")
     runner.turn()
     at_speed(runner, real, 340)
     assert len(told(real)) > slow.seq // 2
@@ -244,7 +244,7 @@ def test_the_clock_of_a_slow_run_stops_at_what_it_waits_for():
 
 def test_a_run_at_a_speed_ends_when_every_pod_has_failed_again_and_again(runner):
     cluster = a_cluster(nodes=1, pods=0, more=[a_pod("huge-0", cpu="64")])
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     while runner._runs:
         at_speed(runner, cluster, 340)
@@ -256,7 +256,7 @@ def test_a_run_at_a_speed_ends_when_every_pod_has_failed_again_and_again(runner)
 
 def test_the_clock_does_not_go_on_after_the_last_deed_of_a_slow_run(runner):
     cluster = a_cluster(nodes=1, pods=0, more=[a_pod("huge-0", cpu="64")])
-    run_start(cluster.pk, speed=0.01)
+    run_start(cluster.pk, speed=0.01, until="")
     runner.turn()
     attempts = Event.objects.filter(cluster=cluster, kind="CycleFinished")
     while attempts.count() < 3:
@@ -270,7 +270,7 @@ def test_the_clock_does_not_go_on_after_the_last_deed_of_a_slow_run(runner):
 
 def test_a_run_without_waiting_pods_sleeps_until_one_comes(runner):
     cluster = a_cluster(pods=0)
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     cluster.refresh_from_db()
     assert cluster.wanted == Cluster.Wanted.RUNNING
@@ -283,7 +283,7 @@ def test_a_run_without_waiting_pods_sleeps_until_one_comes(runner):
 def test_a_pause_keeps_the_time_that_has_passed(runner):
     cluster = a_cluster(pods=0)
     start_us = cluster.now_us
-    run_start(cluster.pk, speed=2)
+    run_start(cluster.pk, speed=2, until="")
     runner.turn()
     run_pause(cluster.pk)
     at_speed(runner, cluster, 30)
@@ -293,10 +293,10 @@ def test_a_pause_keeps_the_time_that_has_passed(runner):
 
 def test_a_new_node_during_a_run_is_used(runner):
     cluster = a_cluster(nodes=1, pods=0, more=[a_pod("huge-0", cpu="64")])
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     objects_apply(cluster.pk, [a_node("giant", cpu="128", memory="64Gi")])
-    run_start(cluster.pk)
+    run_start(cluster.pk, until="")
     turns(runner, cluster)
     assert Pod.objects.get(cluster=cluster, name="huge-0").node_name == "giant"
     assert cluster.wanted_reason == "Simulation finished: no Pending pods."
@@ -312,8 +312,8 @@ def test_an_error_of_one_cluster_stops_that_run_alone(runner, monkeypatch):
         return honest(simulation, *arguments)
 
     monkeypatch.setattr(run, "run_slice", work)
-    run_start(broken.pk, speed=0)
-    run_start(sound.pk, speed=0)
+    run_start(broken.pk, speed=0, until="")
+    run_start(sound.pk, speed=0, until="")
     turns(runner, sound)
     broken.refresh_from_db()
     assert broken.wanted_reason == "Stopped by an internal error: ZeroDivisionError: integer division"
@@ -322,7 +322,7 @@ def test_an_error_of_one_cluster_stops_that_run_alone(runner, monkeypatch):
 
 def test_a_busy_database_costs_a_pause_and_nothing_else(runner, monkeypatch):
     cluster = a_cluster()
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     monkeypatch.setattr(loop, "DATABASE_PAUSE_SECONDS", 0.0)
     honest, faults = run.write, [OperationalError("database is locked")] * 2
 
@@ -338,7 +338,7 @@ def test_a_busy_database_costs_a_pause_and_nothing_else(runner, monkeypatch):
 
 def test_a_deleted_cluster_is_let_go(runner):
     cluster = a_cluster()
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     Cluster.objects.filter(pk=cluster.pk).delete()
     (one,) = runner._runs.values()
@@ -352,7 +352,7 @@ def test_a_run_goes_on_until_the_pods_that_leave_by_themselves_have_left(runner)
     brief["metadata"]["annotations"] = {"podium.dev/duration": "90s"}
     cluster = a_cluster(nodes=1, pods=0, bound=0, more=[brief, a_pod("late-0", cpu="3")])
     start_us = cluster.now_us
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     turns(runner, cluster)
     assert not Pod.objects.filter(cluster=cluster, name="brief-0").exists()
     assert Pod.objects.get(cluster=cluster, name="late-0").node_name == "node-0"
@@ -362,11 +362,11 @@ def test_a_run_goes_on_until_the_pods_that_leave_by_themselves_have_left(runner)
 def test_a_new_speed_holds_from_now_on(runner):
     cluster = a_cluster(pods=0)
     start_us = cluster.now_us
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     (one,) = runner._runs.values()
     one._pace.began -= 10
-    run_start(cluster.pk, speed=100)
+    run_start(cluster.pk, speed=100, until="")
     at_speed(runner, cluster, 0)
     run_pause(cluster.pk)
     at_speed(runner, cluster, 1)
@@ -382,7 +382,7 @@ def test_a_sleeping_runner_is_woken_by_a_wish_and_is_seen_alive(redis_url, monke
         wait_until(lambda: alive("runner"))
         wait_until(lambda: client().pubsub_numsub("podium:doorbell")[0][1] == 1)
         began = time.monotonic()
-        run_start(cluster.pk, speed=0)
+        run_start(cluster.pk, speed=0, until="")
         wait_until(lambda: Cluster.objects.get(pk=cluster.pk).wanted_reason, 10)
         assert time.monotonic() - began < 5
     finally:
@@ -397,7 +397,7 @@ def test_without_redis_a_runner_looks_by_itself(no_redis):
     cluster = a_cluster()
     started = Started()
     try:
-        run_start(cluster.pk, speed=0)
+        run_start(cluster.pk, speed=0, until="")
         wait_until(lambda: Cluster.objects.get(pk=cluster.pk).wanted_reason, 10)
         assert Pod.objects.filter(cluster=cluster, node_name="").count() == 0
         assert alive("runner") is None

@@ -32,7 +32,7 @@ __all__ = ["runner"]
 def test_what_others_write_during_a_run_at_a_speed_happens_at_the_present(runner, redis_url):
     cluster = a_cluster(pods=0)
     start_us = cluster.now_us
-    run_start(cluster.pk, speed=100)
+    run_start(cluster.pk, speed=100, until="")
     runner.turn()
     time.sleep(0.3)
     objects_apply(cluster.pk, [a_pod("new-0")])
@@ -49,7 +49,7 @@ def test_what_others_write_during_a_run_at_a_speed_happens_at_the_present(runner
 
 def test_two_writers_and_a_runner_lose_nothing(runner):
     cluster = a_cluster(pods=0)
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     objects_apply(cluster.pk, [a_pod("one-0")])
     execute(cluster.pk, PopPod())
@@ -71,7 +71,7 @@ def test_while_others_write_often_a_run_finds_its_way_in_shorter_slices(runner, 
         return simulation.handle(Schedule())
 
     monkeypatch.setattr(run, "run_slice", work)
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     execute(cluster.pk, PopPod())
     runner.turn()
     assert lengths == [0.2, 0.05, 0.0125]
@@ -102,7 +102,7 @@ def test_a_step_goes_before_a_run_flat_out(redis_url, monkeypatch):
     brief["metadata"]["annotations"] = {"podium.dev/duration": "2s"}
     steps = [{"at": "1s", "object": brief, "repeat": {"count": 9_000, "every": "5ms"}}]  # more than it can try
     scenario_load(cluster.pk, read_scenario("rush.yaml", json.dumps(steps)))
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     Slow(monkeypatch)
     started, finished = Started(), Event.objects.filter(cluster=cluster, kind="CycleFinished")
     try:
@@ -121,7 +121,7 @@ def test_a_step_goes_before_a_run_flat_out(redis_url, monkeypatch):
 @pytest.mark.services
 def test_a_run_lets_a_slow_writer_finish_but_is_not_starved_by_later_ones(runner, redis_url, monkeypatch):
     cluster = a_cluster(pods=3)
-    run_start(cluster.pk, speed=0)
+    run_start(cluster.pk, speed=0, until="")
     monkeypatch.setattr(run, "LONGEST_WAIT_SECONDS", 0.0)
     with precedence.Precedence(cluster.pk) as later:
         with precedence.Precedence(cluster.pk) as slow:
@@ -164,7 +164,7 @@ def closing_connection(function):
 def test_a_step_during_a_run_in_real_time_advances_to_the_next_change(runner, redis_url):
     cluster = a_cluster(pods=0)
     scenario_load(cluster.pk, read_scenario("later.yaml", json.dumps([{"at": "1h", "object": a_pod("late")}])))
-    run_start(cluster.pk, speed=1)
+    run_start(cluster.pk, speed=1, until="")
     runner.turn()
     time.sleep(0.01)
     assert take_step(cluster.pk) is not None
