@@ -90,7 +90,9 @@ def make_random_edit(cluster, rng):
         lambda: services.objects_apply(pk, [a_node(name)]),
         lambda: save_objects(pk, [a_pod(f"{name}-b"), a_pod(f"{name}-a")], {}),
         lambda: services.nodes_cordon(pk, [node]),
-        lambda: services.nodes_drain(pk, [node], ignore_budgets=rng.random() < 0.5),
+        lambda: services.nodes_drain(
+            pk, [node], ignore_budgets=rng.random() < 0.5, force=True, delete_emptydir_data=True
+        ),
         lambda: services.objects_delete(pk, [("Node", "", node)]),
         lambda: patch(cluster, ("Node", "", node), {"spec": {"taints": [taint]}}),
         lambda: patch(cluster, ("Node", "", node), {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}),

@@ -117,7 +117,7 @@ class Life:
         }
         status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
         services.objects_apply(self.cluster_id, [budget, {**a_pod(name, nodeName=node), "status": status}])
-        services.nodes_drain(self.cluster_id, [node], ignore_budgets=False)
+        services.nodes_drain(self.cluster_id, [node, self.pick("Node")[1]], force=True)
         if self.chance.random() < 0.7:
             services.objects_delete(self.cluster_id, [("PodDisruptionBudget", "default", name)])
 
@@ -143,7 +143,7 @@ class Life:
         namespace, name = self.pick("Pod")
 
         def decide(simulation):
-            deleted = simulation.handle(DeleteObject("Pod", namespace, name))
+            deleted = simulation.handle(DeleteObject("Pod", namespace, name, grace_seconds=0))
             kind, manifest = Admission(simulation).create(a_pod(name, namespace=namespace))
             return [*deleted, *simulation.handle(AddObject(kind, manifest))]
 

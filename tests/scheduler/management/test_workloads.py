@@ -11,7 +11,7 @@ from django.core.management import call_command
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
 from scheduler.engine.commands import ChangeProfile, DrainNodes, UpdateObject
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.state.evictions import plan_drain
 from scheduler.management.offline import read
@@ -171,7 +171,7 @@ def test_controllers_leave_a_settled_import_alone_until_a_template_changes(left_
 )
 def test_a_drain_finishes_as_budgets_recover(name, node, controllers, at_once):
     simulation = load(name, controllers=controllers)
-    assert sum(one.goes for one in plan_drain(simulation, node)) == at_once
+    assert sum(one.fate not in ("blocked", "stays") for one in plan_drain(simulation, node)) == at_once
     assert not dry_run(simulation, [DrainNodes((node,))]).after.cluster.pods_on(node)
 
 
@@ -182,7 +182,8 @@ def test_a_drain_stays_blocked_when_the_replacement_fits_nowhere(controllers):
 
 
 def test_a_drain_knows_of_local_data():
-    assert [one.loses_local_data for one in plan_drain(load("drain-emptydir", controllers=False), "dempty-0")] == [True]
+    with pytest.raises(Refused, match=r"the emptyDir data of \S+ would be lost"):
+        load("drain-emptydir", controllers=False).handle(DrainNodes(("dempty-0",)))
 
 
 @pytest.mark.django_db(transaction=True)

@@ -86,6 +86,7 @@ def test_what_went_with_its_owner_is_no_fault_of_whoever_deletes_both(cluster):
     ]
     services.objects_delete(cluster.pk, [("Deployment", "default", "web"), *keys])
     assert not KubeObject.objects.filter(cluster=cluster, kind__in=("Deployment", "ReplicaSet")).exists()
+    run(cluster.pk, 31)
     assert not Pod.objects.filter(cluster=cluster).exists()
     assert differences(cluster.pk) == []
     with pytest.raises(Refused):

@@ -351,18 +351,19 @@ def test_each_effect_of_a_condition_is_one_action_to_undo(capsys):
 @pytest.mark.parametrize(
     ("change", "action", "left"),
     [
-        (lambda pk: services.objects_delete(pk, [("Pod", "default", "low")]), "Delete", []),
+        (lambda pk: services.objects_delete(pk, [("Pod", "default", "low")]), "Delete", ["Terminating"]),
         (
-            lambda pk: services.objects_delete(pk, [("Pod", "default", "low")], grace_period_seconds=-1),
+            lambda pk: services.objects_delete(pk, [("Pod", "default", "low")], grace_period_seconds=0),
             "Delete",
-            ["Terminating"],
+            [],
         ),
-        (lambda pk: services.objects_delete(pk, [("Node", "", "n1")]), "Delete", []),
-        (lambda pk: services.nodes_drain(pk, ["n1"]), "Drain", []),
-        (lambda pk: services.nodes_drain(pk, ["n1"]), "Drain", ["Terminating"]),
+        (lambda pk: services.objects_delete(pk, [("Node", "", "n1")]), "Delete", ["Running"]),
+        (lambda pk: services.objects_delete(pk, [("Node", "", "n1")], grace_period_seconds=0), "Delete", []),
+        (lambda pk: services.nodes_drain(pk, ["n1"], force=True, grace_seconds=0), "Drain", []),
+        (lambda pk: services.nodes_drain(pk, ["n1"], force=True), "Drain", ["Terminating"]),
     ],
 )
-def test_services_delete_at_once_unless_they_are_asked_for_a_grace_period(change, action, left):
+def test_services_delete_gracefully_unless_they_are_told_to_force(change, action, left):
     cluster = create(*FULL)
     change(cluster.pk)
     edit = Edit.objects.get()
@@ -373,24 +374,24 @@ def test_services_delete_at_once_unless_they_are_asked_for_a_grace_period(change
 
 
 @stored
-def test_the_api_deletes_at_once_unless_it_is_asked_for_a_grace_period(admin_user):
+def test_the_api_deletes_gracefully_unless_it_is_told_to_force(admin_user):
     client = Client(headers={"Authorization": f"Bearer {create_api_token(admin_user, 'test')[1]}"})
     create(*FULL)
     url = "/api/v1/clusters/c/objects/Pod/low"
     assert client.delete(f"{url}?grace_period_seconds=-2").status_code == 400
-    answers = [client.delete(url + query).json() for query in ("?grace_period_seconds=5", "")]
-    assert [answer["objects"][0]["action"] for answer in answers] == ["terminating", "deleted"]
+    answers = [client.delete(url + query).json() for query in ("", "", "?grace_period_seconds=0")]
+    assert [answer["objects"][0]["action"] for answer in answers] == ["terminating", "terminating", "deleted"]
 
 
 @stored
 @pytest.mark.parametrize("has_preempted", [False, True])
-def test_verdicts_assume_that_pods_stop_at_once(has_preempted):
+def test_verdicts_wait_for_pods_to_stop(has_preempted):
     cluster = preempt() if has_preempted else create(*FULL, HIGH)
     trial = dry_run(read_state(cluster), [])
-    assert (trial.bound, trial.seconds < 1) == ({"default/high": "n1"}, True)
+    assert (trial.bound, round(trial.seconds)) == ({"default/high": "n1"}, 30)
     result = Analysis(read_state(cluster), Question("outage", nodes=("n1",))).answer()
     assert [row.name for row in result.workloads] == ["high"]
-    assert any("pods stop at once" in text for text in result.assumptions)
+    assert any("stop within their grace period" in text for text in result.assumptions)
 
 
 @stored
@@ -422,12 +423,12 @@ def test_a_mirror_only_records_conditions_taints_and_deletions():
 
 
 @stored
-def test_a_lesson_and_its_cluster_stop_pods_at_once_unless_the_lesson_says_otherwise(admin_client):
+def test_a_lesson_and_its_cluster_have_grace_periods_unless_the_lesson_says_otherwise(admin_client):
     lesson = next(lesson for lesson in load_library().values() if lesson.head.ask == "victim")
     admin_client.post(f"/learn/{lesson.slug}/open/")
-    assert not read_state(Cluster.objects.get()).has_grace_periods
-    graceful = replace(lesson, head=replace(lesson.head, settings={"grace_periods": True}))
-    for played, seconds in ((simulate_lesson(lesson), 0), (simulate_lesson(graceful), 30)):
+    assert read_state(Cluster.objects.get()).has_grace_periods
+    abrupt = replace(lesson, head=replace(lesson.head, settings={"grace_periods": False}))
+    for played, seconds in ((simulate_lesson(lesson), 30), (simulate_lesson(abrupt), 0)):
         state = played.simulation
         assert (played.answer(lesson.head), (state.now_us - state.start_us) // 1_000_000) == (
             lesson.head.answer,

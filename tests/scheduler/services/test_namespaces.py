@@ -7,6 +7,7 @@ from scheduler.models import Event, KubeObject, Pod
 from scheduler.services import objects_apply, objects_delete, undo, undoable
 from scheduler.services.writing.projection import differences
 from tests.scheduler.builders import a_claim, a_cluster, a_pod
+from tests.scheduler.playing import finish_run
 
 pytestmark = pytest.mark.django_db
 
@@ -30,12 +31,14 @@ def deleted(cluster):
 
 def test_what_is_in_a_namespace_is_deleted_with_it(cluster):
     objects_delete(cluster.pk, [("Namespace", "", "shop")])
+    assert KubeObject.objects.get(cluster=cluster).manifest["status"]["phase"] == "Terminating"
+    finish_run(cluster)
     because = ("namespace deleted", "Namespace/shop")
     assert deleted(cluster) == [
-        ("Namespace//shop", "", ""),
         ("PersistentVolumeClaim/shop/disk", *because),
         ("Pod/shop/a", *because),
         ("Pod/shop/b", *because),
+        ("Namespace//shop", "", ""),
     ]
     assert not Pod.objects.filter(cluster=cluster, namespace="shop").exists()
     assert Pod.objects.filter(cluster=cluster, name="other").exists()
@@ -45,7 +48,7 @@ def test_what_is_in_a_namespace_is_deleted_with_it(cluster):
 
 def test_one_undo_brings_the_namespace_and_all_of_it_back(cluster):
     objects_delete(cluster.pk, [("Namespace", "", "shop")], "ann")
-    assert undoable(cluster.pk).text == "Namespace shop deleted by ann"
+    assert undoable(cluster.pk).text == "the deletion of Namespace shop"
     undo(cluster.pk)
     assert Pod.objects.filter(cluster=cluster, namespace="shop").count() == 2
     assert Pod.objects.get(cluster=cluster, name="b").node_name == "node-0"
@@ -55,6 +58,7 @@ def test_one_undo_brings_the_namespace_and_all_of_it_back(cluster):
 
 def test_what_went_with_its_namespace_may_be_chosen_for_deletion_as_well(cluster):
     objects_delete(cluster.pk, [("Namespace", "", "shop"), ("Pod", "shop", "a")])
+    finish_run(cluster)
     assert len(deleted(cluster)) == 4
 
 

@@ -27,17 +27,26 @@ def an_owned_pod(name, kind="ReplicaSet"):
 
 def play(cluster_id, *steps):
     services.scenario_load(cluster_id, read_scenario("s.json", json.dumps([{"at": "1ms", **step} for step in steps])))
-    services.clock_advance(
-        cluster_id, Cluster.objects.get(pk=cluster_id).now_us + 51_000_000
-    )  # pods outlast their node
+    wait_for_collection(cluster_id)
+
+
+def wait_for_collection(cluster_id):
+    services.clock_advance(cluster_id, Cluster.objects.get(pk=cluster_id).now_us + 51_000_000)
+
+
+def delete_and_wait(cluster_id):
+    services.objects_delete(cluster_id, [("Node", "", "node-0")])
+    wait_for_collection(cluster_id)
 
 
 @pytest.mark.sweep
 @pytest.mark.parametrize(
     "delete",
     [
-        pytest.param(lambda pk: services.objects_delete(pk, [("Node", "", "node-0")]), id="page"),
-        pytest.param(lambda pk: services.objects_delete(pk, [("Node", "", "node-0")]), id="admin"),
+        pytest.param(delete_and_wait, id="graceful"),
+        pytest.param(
+            lambda pk: services.objects_delete(pk, [("Node", "", "node-0")], grace_period_seconds=0), id="forced"
+        ),
         pytest.param(lambda pk: play(pk, {"action": "delete", "object": NODE}), id="scenario"),
     ],
 )

@@ -88,7 +88,7 @@ def test_edits_that_no_longer_apply_are_skipped_whole_and_named(cluster):
     pods_activate(cluster.pk, ["default/huge"])
 
     def change():
-        services.node_delete(cluster.pk, "node-2")
+        services.objects_delete(cluster.pk, [("Node", "", "node-2")])
         patch(cluster, NODE, {"metadata": {"labels": {"team": "early"}}})
         add_node(cluster)()
 
@@ -215,10 +215,11 @@ def test_of_two_users_one_is_refused_and_keeps_the_other_edit_on_the_next_try(cl
 def test_a_process_killed_during_an_edit_in_the_past_loses_nothing(cluster):
     head, old_run = services.nodes_cordon(cluster.pk, ["node-1"]).last_seq, read_run(cluster)
     status = run_python(
-        "from scheduler.services import node_delete\n"
+        "from scheduler.services import objects_delete\n"
         "from scheduler.services.edits import reruns\n"
         "reruns._mark_rerun = lambda *_: os.kill(os.getpid(), signal.SIGKILL)\n"
-        f"reruns.edit_at({cluster.pk}, {cluster.seq}, {head}, lambda: node_delete({cluster.pk}, 'node-0'))\n"
+        f"reruns.edit_at({cluster.pk}, {cluster.seq}, {head}, "
+        f"lambda: objects_delete({cluster.pk}, [('Node', '', 'node-0')]))\n"
     )
     assert status == -signal.SIGKILL
     assert (store.find_last_seq(cluster.pk), read_run(cluster), differences(cluster.pk)) == (head, old_run, [])

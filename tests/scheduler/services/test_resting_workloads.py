@@ -106,7 +106,7 @@ def draw_command(state, draw):
         lambda: DeleteObject(*choose("Pod"), grace_seconds=draw.choice([0, 30])),
         lambda: DeleteObject(*choose(*MANAGED, "ControllerRevision", "PersistentVolumeClaim")),
         lambda: DeleteObject("Node", "", choose("Node")[2]),
-        lambda: DrainNodes((choose("Node")[2],)),
+        lambda: DrainNodes((choose("Node")[2],), force=True, delete_emptydir_data=True),
     ]
     return draw.choice(builders)()
 

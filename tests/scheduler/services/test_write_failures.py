@@ -118,7 +118,7 @@ def test_a_closed_pipe_ends_a_command_without_a_traceback(cluster, buffering, en
 
 def test_a_drain_and_a_pause_need_one_commit(cluster, monkeypatch):
     with fill_disk(after=1):
-        services.nodes_drain(cluster.pk, ["node-0"])
+        services.nodes_drain(cluster.pk, ["node-0"], force=True)
     assert cluster.edits.get().is_drain
     monkeypatch.setattr("scheduler.services.running.runs.PAUSE_CHECKPOINT", 0)
     with fill_disk(after=1):
