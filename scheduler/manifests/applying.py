@@ -22,7 +22,8 @@ def apply_manifest(manifest: Manifest, stored: Manifest | None) -> Manifest:
     A status is merged too, because no kubelet is there to write a node's. Omitting it removes nothing.
     """
     stated = _normalize_nulls(manifest)
-    merged = manifest = _prune(stated, None)
+    manifest = _prune(stated, None)
+    merged: Manifest = manifest
     if stored is not None:
         marked = _mark_removals(stated, copy_without_nulls(stated))
         if stored["metadata"].get("annotations"):  # kubectl always sends some, so those of others stay

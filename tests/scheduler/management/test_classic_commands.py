@@ -91,6 +91,8 @@ def test_what_if_does_not_blame_the_version_for_ties(run):
 
 def test_advice_suggests_no_newer_field(run):
     objects = [a_node("n1"), a_node("n2"), *manifests.running(manifests.deployment("web", 2), "n1", "n1")]
+    for manifest in objects[3:]:  # without it, the constraint would count the old pods during the rollout
+        manifest["metadata"]["labels"] = {**manifest["metadata"].get("labels", {}), "pod-template-hash": "1"}
     today, classic = (run("explain deployment/web", objects, "--fixes", *version) for version in ((), OLD))
     assert "topologySpreadConstraints" in today
     assert "topologySpreadConstraint" not in classic
