@@ -6,6 +6,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 from dashboard.learn.lesson import Lesson, load_library
+from dashboard.learn.old_lessons import read_case_text
 from dashboard.learn.reading import CaseError, read_case
 from scheduler.models import Case
 from scheduler.services.accounts.restrictions import Reader, get_visible_cases
@@ -35,7 +36,7 @@ def find_lesson(slug: str, user: Reader = None) -> Found | None:
     if case is None:
         return None
     lesson = _read.get_or_create(
-        (case.pk, case.updated), lambda: read_case(f"{slug}.yaml", case.text, slug, strict=False)
+        (case.pk, case.updated), lambda: read_case(f"{slug}.yaml", read_case_text(case), slug, strict=False)
     )
     return Found(lesson, case)
 

@@ -111,7 +111,11 @@ CASES = {
         release(deployment("web", 1, image="app:2", **mounting("disk"))),
         ("fails", {"app:1 a": 1, "app:2 NotReady": 1}),
     ),
-    "a new workload among sidecars": (MESHED, release(WEB, "add"), ("fails", {"meshed:1 b": 1, "app:1 b": 1})),
+    "a new workload among sidecars": (
+        MESHED,
+        release(WEB, "add"),
+        ("fails", {"meshed:1 b": 1, "app:1 b": 1, "app:1 Pending": 1}),
+    ),
     "a quota that unseen pods use": (
         [*OBSERVED, quota({"pods": "5"}) | {"status": {"hard": {"pods": "5"}, "used": {"pods": "4"}}}],
         release(deployment("web", 5)),

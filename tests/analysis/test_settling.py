@@ -1,6 +1,7 @@
 """A run has settled, only repeats itself, or was cut short."""
 
 import pytest
+from msgspec.structs import replace
 
 from scheduler.analysis.settling import End, Ending
 from scheduler.diagnosis.problems import ProblemFinder
@@ -34,7 +35,7 @@ def build_slow_set(replicas, seconds):
 )
 def test_a_run_awaits_a_slow_workload_whatever_repeats_beside_it(others, end):
     state = load([NODE, build_slow_set(3, 70), *others])
-    state.change_settings(state.settings.default_grace_periods(False))
+    state.change_settings(replace(state.settings, grace_periods=False))
     state.switch_controllers(on=True)
     ending = Ending(state)
     assert Driver(state, wait=ending.find_next_us).run_until(budget=Budget(steps=5000)) is RunOutcome.IDLE

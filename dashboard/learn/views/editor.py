@@ -20,6 +20,7 @@ from dashboard.learn.extract import extract_cluster, summarize_cluster
 from dashboard.learn.forms import CaseForm, get_default_node_count, list_question_types
 from dashboard.learn.lesson import Lesson, load_library, read_lesson_text
 from dashboard.learn.masking import NAME, mask_case, restore_case
+from dashboard.learn.old_lessons import read_case_text
 from dashboard.learn.reading import MAX_BYTES, CaseError, ErrorExcerpt, build_error_excerpts, read_and_verify_case
 from dashboard.learn.saving import write_lesson
 from scheduler.engine.errors import Invalid, PodiumError, Refused
@@ -95,12 +96,14 @@ def case_new(request: HttpRequest) -> HttpResponseBase:
 def case_edit(request: HttpRequest, slug: str) -> HttpResponseBase:
     case = _get_editable_case(request, slug)
     if request.method != "POST":
-        return _render_editor(request, case.text if may_view_sensitive(request.user) else _mask_text(case), case=case)
+        return _render_editor(
+            request, read_case_text(case) if may_view_sensitive(request.user) else _mask_text(case), case=case
+        )
     text, errors = _read_submission(request)
     if not errors:
         try:
             head = read_and_verify_case(NAME, text).head
-            restored = restore_case(text, case.text)
+            restored = restore_case(text, read_case_text(case))
             if len(restored.encode()) > MAX_BYTES:
                 return _render_editor(
                     request,
@@ -141,7 +144,7 @@ def case_file(request: HttpRequest, slug: str) -> HttpResponse:
 
 def _mask_text(case: Case) -> str:
     try:
-        return mask_case(case.text)
+        return mask_case(read_case_text(case))
     except CaseError:
         reason = "This lesson is not valid YAML, so it cannot be masked. An administrator can correct it."
         raise PageNotFound(reason, (reverse("learn"), "All lessons")) from None

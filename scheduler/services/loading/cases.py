@@ -27,7 +27,9 @@ def case_create(
     try:
         with transaction.atomic():
             slug = _find_unused_slug(title, taken)
-            case = Case.objects.create(slug=slug, title=title, question=question, text=text, user=user)
+            case = Case.objects.create(
+                slug=slug, title=title, question=question, text=text, user=user, has_grace_periods=True
+            )
             if source is not None:
                 inherit_restrictions(case, source)
             return case
@@ -37,8 +39,8 @@ def case_create(
 
 def case_replace(case: Case, title: str, question: str, text: str) -> None:
     """Update a teaching case's title, question and text, keeping its URL."""
-    case.title, case.question, case.text = title, question, text
-    case.save(update_fields=["title", "question", "text", "updated"])
+    case.title, case.question, case.text, case.has_grace_periods = title, question, text, True
+    case.save(update_fields=["title", "question", "text", "has_grace_periods", "updated"])
 
 
 def case_delete(case: Case) -> None:

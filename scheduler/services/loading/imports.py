@@ -300,7 +300,7 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
     """
     forbidden = find_forbidden(simulation, keys)
     commands: list[Command] = [
-        *(DeleteObject(*key, cause="forbidden") for key in forbidden),
+        *(DeleteObject(*key, cause="forbidden", is_requeued=True) for key in forbidden),
         InitializeObjects(tuple(keys)),
     ]
     after = DryRun(simulation, commands).after if keys else simulation

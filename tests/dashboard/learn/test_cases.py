@@ -1,12 +1,10 @@
 """Cases that people make: of a moment of a cluster, of a file; always with the answer that the scheduler gives."""
 
 import json
-from importlib import import_module
 
 import msgspec
 import pytest
 import yaml
-from django.apps import apps
 from django.contrib.auth.models import Permission
 from django.test import Client
 
@@ -15,6 +13,7 @@ from dashboard.learn.extract import extract_cluster
 from dashboard.learn.lesson import load_library, read_lesson_text
 from dashboard.learn.lookup import find_lesson
 from dashboard.learn.masking import mask_case
+from dashboard.learn.old_lessons import read_case_text
 from dashboard.learn.page import load_outcome
 from dashboard.learn.play import simulate_lesson
 from dashboard.learn.reading import MAX_BYTES, CaseError, read_and_verify_case
@@ -292,14 +291,15 @@ def test_a_lesson_of_an_earlier_release_keeps_its_settings(school, text, keeps_c
     for slug, stored in {"old": text, **others}.items():
         Case.objects.create(slug=slug, text=stored)
     before = read_and_verify_case("old", text).head.settings
-    import_module("scheduler.migrations.0051_lesson_settings")._keep_settings(apps, None)
-    assert dict(Case.objects.exclude(slug="old").values_list("slug", "text")) == others
-    assert ("# Mine" in Case.objects.get(slug="old").text) == keeps_comments
+    assert {case.slug: read_case_text(case) for case in Case.objects.exclude(slug="old")} == others
+    assert ("# Mine" in read_case_text(Case.objects.get(slug="old"))) == keeps_comments
     lesson = find_lesson("old").lesson
     assert lesson.head.settings == before | {"grace_periods": None}
     assert not simulate_lesson(lesson).simulation.settings.has_node_lifecycle
     school.post("/learn/old/open/")
     assert store.state_at(Cluster.objects.get().pk).settings.grace_periods is False
+    assert school.post("/learn/old/edit/", {"text": GOOD}).status_code == 302
+    assert simulate_lesson(find_lesson("old").lesson).simulation.has_grace_periods
 
 
 @pytest.mark.parametrize("grace_periods", [True, False, msgspec.UNSET])
