@@ -49,6 +49,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     blocked: tuple[tuple[ObjectKey, str], ...] = ()  # the first workloads that block the edit, each with the cause
     doubts: tuple[tuple[ObjectKey, str], ...] = ()  # the first for which a real cluster may differ, likewise
     has_only_risks: bool = False  # whether it is `unknown` only because of what may happen after the run
+    data_loss: str = ""  # a sentence on the emptyDir data that would be lost; `details` has it too
     held: tuple[ObjectKey, ...] = ()  # the first objects that finalizers keep, if nothing else is wrong or in doubt
 
     @property

@@ -36,6 +36,18 @@ def test_the_keyboard_reaches_a_daemon_pod_and_cordons_its_node(visit, writer):
     expect(dock.get_by_role("button", name="Uncordon")).to_be_visible()
 
 
+def test_a_pod_on_a_lost_node_is_forced_off(visit, writer):
+    elsewhere(create_settled, a_pod("bare", nodeName="node-0"))
+    page = visit(reduced_motion="reduce").log_in().open("/c/demo/?select=node:node-0")
+    dock = page.locator("selection-dock")
+    dock.get_by_role("button", name="Lose", exact=True).click()
+    expect(dock).to_be_hidden()
+    page.locator("[data-select='pod:default/bare']:visible").first.click()
+    dock.get_by_label("More").click()
+    dock.get_by_role("button", name="Force deletion").click()
+    expect(page.locator("#status-sentence")).to_contain_text("force-deleted default/bare")
+
+
 def test_a_typed_number_outlasts_a_change_and_one_more_shows_its_cycle(visit, writer):
     cluster = elsewhere(create_settled)
     page = visit(reduced_motion="reduce").log_in().open(f"/c/demo/?select={WEB}")

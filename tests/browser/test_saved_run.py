@@ -188,7 +188,7 @@ def test_a_large_cluster_keeps_the_rows_that_are_shown_and_can_be_guessed(open_f
 def test_a_recreated_pod_is_not_explained_by_the_cycle_of_its_namesake(open_file):
     def create():
         cluster = play(create_cluster(a_node("a"), a_node("b"), a_pod("web"), a_pod("api")))
-        services.objects_delete(cluster.pk, [("Pod", "default", "web")])
+        services.objects_delete(cluster.pk, [("Pod", "default", "web")], grace_period_seconds=0)
         services.objects_apply(cluster.pk, [a_pod("web", nodeName="b")])
         return play(cluster)
 

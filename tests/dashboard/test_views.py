@@ -411,7 +411,7 @@ def test_a_cluster_a_pod_or_a_node_that_is_not_there_is_told_in_a_sentence(brows
 
 
 def test_of_a_deleted_pod_the_page_says_when_and_leads_to_its_moves(browser, cluster):
-    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")])
+    services.objects_delete(cluster.pk, [("Pod", "default", "web-0")], grace_period_seconds=0)
     seq = Cluster.objects.get(pk=cluster.pk).events.get(kind="ObjectDeleted").seq
     page = browser.get("/c/demo/pods/default/web-0/").content.decode()
     assert "<code>default/web-0</code> no longer exists: deleted." in page

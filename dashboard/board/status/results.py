@@ -19,7 +19,7 @@ from scheduler.analysis.health import describe_replicas
 from scheduler.analysis.stuck_pods import awaits_finalizer
 from scheduler.analysis.workloads import is_workload
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.state.draining import list_drained_pods
 from scheduler.selectors.command_results import CommandResult, load_command_result
 from scheduler.selectors.edit_effects import read_effects
@@ -167,7 +167,7 @@ class _Report:
         broken = f"{capitalize(clause)}." if (clause := format_broken_rules(result.table.broken_rules)) else ""
         late = [owner for owner in result.table.overdue if owner not in self._end.overdue]  # `older` has the others
         overdue = f"{capitalize(describe_overdue(late, Tense.PAST))}." if late else ""
-        erased = f"{capitalize(loss)}." if (loss := describe_data_loss(result.table, Tense.PAST)) else ""
+        erased = describe_data_loss(result.table, Tense.PAST)
         problems = join_sentences(
             stuck if self.effects else "", erased, broken, overdue, self._describe_doubt(), losses, self.older
         )
@@ -199,7 +199,7 @@ class _Report:
         """Return whether a node has no pod left to drain, or a workload has replaced all its pods without harm."""
         if key[0] == "Node":
             with store.reading(self._cluster.pk, self._seq) as state:
-                held = state.cluster.select("Pod", awaits_finalizer)
+                held: list[Pod] = state.cluster.select("Pod", awaits_finalizer)
                 pods = [*list_drained_pods(state, key[2]), *(pod for pod in held if pod.node_name == key[2])]
                 return not pods
         row = next((row for row in self._result.table.rows if row.owner == key), None)

@@ -111,7 +111,8 @@ def _describe_reversal(moment: Moment) -> Headline:
 def write_forecast_headline(moment: Moment) -> Headline:
     """Return the headline of the latest change's forecast: the change as its title, and the forecast's heading.
 
-    The note has the reason, and the next step or the run's worst problem. The comparison's page gets only the title.
+    The note has any lost data, the reason, and the next step or the run's worst problem. The comparison's page gets
+    only the title.
     """
     cluster, line, bar, _, steps = moment
     assert bar is not None
@@ -125,7 +126,10 @@ def write_forecast_headline(moment: Moment) -> Headline:
     following = _describe_next(steps.outlook) if steps else ""
     if steps and (end := steps.outlook.end) and outcome and outcome.verdict != "fails":
         following = write_problem_headline(line.page, cluster, list_troubles(end), end).effect
-    return Headline(bar.heading, join_sentences(reason, following), title)
+    loss = outcome.data_loss if outcome else ""
+    if line.page.kind != "lanes":  # it has no note
+        return Headline(join_sentences(bar.heading, loss), join_sentences(reason, following), title)
+    return Headline(bar.heading, join_sentences(loss, reason, following), title)
 
 
 def _describe_position(moment: Moment) -> Headline:

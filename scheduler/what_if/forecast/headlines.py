@@ -85,10 +85,10 @@ def describe_overdue(owners: Sequence[ObjectKey], tense: Tense) -> str:
     return f"the {noun} of {list_objects(owners, 2)} {verb} {deadlines}" if owners else ""
 
 
-def describe_data_loss(table: Table, tense: Tense) -> str:
-    """Return the clause about the emptyDir data that is lost, or ""."""
-    pods = list_objects(table.erased) if len(table.erased) == 1 else count(len(table.erased), "pod")
-    return f"the emptyDir data of {pods} {tense.inflect('be')} **lost**" if table.erased else ""
+def describe_data_loss(table: Table, tense: Tense, limit: int = 1) -> str:
+    """Return the sentence about the emptyDir data that is lost, or "". It names up to `limit` pods."""
+    pods = list_objects(table.erased, limit)
+    return f"The emptyDir data of {pods} {tense.inflect('be')} **lost**." if pods else ""
 
 
 def describe_rest(table: Table, tense: Tense) -> str:

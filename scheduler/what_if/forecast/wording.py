@@ -66,6 +66,7 @@ def describe_forecast(pair: RunPair) -> EditOutcome:
         played_heading=played_heading,
         played_details=played_details,
         reason=_write_reason(pair),
+        data_loss=describe_data_loss(get_table(pair), Tense.CONDITIONAL),
         pending=sum(row.pending for row in rows if row.is_harmed),
         blocked=tuple((row.owner, row.reason) for row in rows if row.rank is Rank.BLOCKED)[:_MAX_KEPT_CAUSES],
         doubts=tuple((row.owner, row.reason) for row in rows if row.is_doubted)[:_MAX_KEPT_CAUSES],
@@ -96,18 +97,12 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
             launches = ""
         if claims := pair.assessment.deleted_claims:
             heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
-        if table.erased:
-            heading += f", and {describe_data_loss(table, tense)}"
         if result.verdict == "unknown":
             heading += _name_gates(pair) or _describe_doubt(pair)
         heading += "."
-    if table.erased[1:]:  # the heading only counts them
-        clauses.append(
-            f"the pods with emptyDir data {tense.inflect('be', 2)} {list_objects(table.erased, _MAX_ERASED)}"
-        )
     clauses += [table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
-    return heading, join_sentences(*list_causes(pair), *caveats, *others)
+    return heading, join_sentences(*list_causes(pair), describe_data_loss(table, tense, _MAX_ERASED), *caveats, *others)
 
 
 def _describe_doubt(pair: RunPair) -> str:

@@ -52,6 +52,11 @@ def test_what_people_did_is_told_newest_first_and_nothing_else(cluster):
 
 
 @pytest.mark.slow
+def test_a_pod_that_becomes_terminating_is_not_said_to_be_changed(cluster):
+    objects_delete(cluster.pk, [("Pod", "default", "run-0")], "ada")
+    assert texts() == ["Pod default/run-0 marked for deletion"]
+
+
 def test_many_of_a_sort_are_counted(cluster):
     objects_apply(cluster.pk, [a_pod(f"more-{place}") for place in range(3)], actor="ada")
     assert len(texts()) == 3

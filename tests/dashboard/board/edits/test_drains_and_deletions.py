@@ -138,7 +138,9 @@ def test_a_drain_names_the_emptydir_data_that_it_loses(admin_client, tmp_path):
     cache = running(deployment("cache", 2, volumes=[{"name": "tmp", "emptyDir": {}}]), "a1", "b1")
     cluster = import_objects(tmp_path, [*NODES, *cache])
     drain(admin_client, "node:a1")
-    assert read_line(admin_client)[0].endswith(", and the emptyDir data of default/cache-0 would be lost.")
+    loss = "The emptyDir data of default/cache-0 would be lost."
+    assert read_line(admin_client)[1].startswith(f"{loss} Next: ")
+    assert read_sentence(admin_client.get("/c/test/nodes/a1/").text).endswith(loss)
     finish_run(cluster)
     assert read_line(admin_client)[1] == "The emptyDir data of default/cache-0 was lost."
 
