@@ -175,6 +175,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "operator-setting": ({_UNKNOWN}, "A setting of a custom resource is not simulated."),
         "podless-kinds": ({_ASSUMED}, "Kinds that show no sign of pods create none."),
         "stand-in": ({_ASSUMED}, "A built-in workload stands in for an operator's new pods."),
+        "forced-deletion": ({_ASSUMED}, "The pods of a deleted node that is not ready have really stopped."),
         "switchover": ({_ASSUMED}, "An operator promotes a replica to primary."),
         "unknown-kind": ({_UNKNOWN}, "An object asks for pods, but its API version has no such kind."),
         "unknown-operator": ({_UNKNOWN}, "A custom resource may have pods that Podium cannot size."),

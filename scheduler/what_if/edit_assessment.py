@@ -71,6 +71,7 @@ class Unsimulated(Struct, frozen=True):
     pods: frozenset[str] = frozenset()
     workloads: frozenset[ObjectKey] = frozenset()
     faults: dict[ObjectKey, str] = {}
+    omissions: tuple[str, ...] = ()  # what the input lacks, if an earlier release did not log that
 
     def describe_placed(self, state: Simulation, tense: Tense = Tense.PRESENT) -> str:
         """Return a clause about those of the pods that have a node in `state`, as after Step or Run, or ""."""
@@ -175,7 +176,7 @@ class EditAssessment(Assessment):
         self.collect(self._judge_cuts())
         self.collect(caveat for caveat in judge_rollouts(self, release) if caveat.code != "validation")
         omissions = format_omissions(list_input_notices(run.before, release.objects))
-        self.collect(Caveat.unknown("input-omission", text) for text in omissions)
+        self.collect(Caveat.unknown("input-omission", text) for text in (*omissions, *self.stuck.omissions))
         for pod in self.baseline.run.list_placed():  # also count the pods that the edit only keeps from a node
             run.after.changes.objects.add(get_key("Pod", pod))
         task = super().finish()

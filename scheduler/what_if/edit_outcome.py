@@ -22,6 +22,8 @@ from scheduler.what_if.unchecked import LATENT_CODES
 
 _MAX_HELD = 60  # an outcome is stored with its edit
 
+_STATED_CODES = (DELETED_CLAIMS, "abandoned-claims", "forced-deletion")
+
 
 class EditOutcome(Struct, frozen=True, omit_defaults=True):
     """What came of an edit, or would come of it."""
@@ -75,7 +77,7 @@ def list_caveat_texts(result: Result) -> list[str]:
         if names := list_some(name_objects(subject.key for subject in later if subject)):
             texts.append(f"Also {label}: {names}.")
     texts += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
-    texts += [caveat.text for caveat in result.caveats if caveat.code in (DELETED_CLAIMS, "abandoned-claims")]
+    texts += [caveat.text for caveat in result.caveats if caveat.code in _STATED_CODES]
     texts += [caveat.text for caveat in result.caveats if caveat.code == "ignored-fields" and caveat.subject]
     return texts + [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
 

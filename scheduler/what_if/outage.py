@@ -24,6 +24,7 @@ from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
 from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, find_outage_refusals
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -176,7 +177,7 @@ def _list_unavailable(state: SimulationState, question: Question, names: list[st
 
 
 def judge_deleted_nodes(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:
-    """Yield what a deletion of these nodes without a drain does to the control plane, and what might delay it."""
+    """Yield what deleting these nodes without a drain does to the control plane, what it risks, and what might delay it."""
     yield from judge_control_plane(assessment, names)
     deleted = set(names)
     nodes = (node for node in list_nodes(assessment.run.before) if node.name in deleted)
@@ -184,6 +185,12 @@ def judge_deleted_nodes(assessment: Assessment, names: list[str]) -> Iterator[Ca
     if finalizers:
         named = list_some(sorted(finalizers))
         yield Caveat.not_checked("finalizer", f"whether the finalizer {named} drains a node first")
+    before = assessment.run.before
+    if forced := sum(
+        needs_forced_deletion(before, info.pod) for name in names for info in before.cluster.pods_on(name)
+    ):
+        text = f"No kubelet confirms the stop of {count(forced, 'pod')}. {FORCED_DELETION_RISK}"
+        yield Caveat.assumption("forced-deletion", text)
 
 
 def judge_control_plane(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:

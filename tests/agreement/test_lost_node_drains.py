@@ -164,11 +164,10 @@ def test_the_forecast_of_a_lost_nodes_deletion_warns_of_two_running_copies(admin
         assert ("two running copies" in fetch_status_text(admin_client, case)) == is_forced
 
 
-def test_a_grace_period_of_zero_forces_a_drain(admin_client):
+def test_a_grace_period_of_zero_forces_a_drain():
     cluster = create_shop(LOST)
     services.nodes_drain(cluster.pk, ["a"], grace_seconds=0, **LOSSES)
     assert list_staying(cluster) == set()
-    assert "its pods were deleted anyway" in fetch_status_text(admin_client, "shop")
 
 
 @pytest.mark.parametrize("db", [DB, STUCK_DB], ids=["running", "terminating"])

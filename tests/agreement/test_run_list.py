@@ -8,6 +8,7 @@ from msgspec import structs
 from scheduler import services, store
 from scheduler.analysis.lives.run_list import RunList
 from scheduler.engine import events
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.simulation.fork import fork
 from scheduler.selectors.history import find_run
@@ -48,7 +49,7 @@ def count_log(cluster, run):
             case events.ObjectAdded(object_kind="Node") if change.manifest["metadata"]["name"] not in scenario_nodes:
                 counts["added nodes"] += not any(edit.first_seq <= event.seq <= edit.last_seq for edit in edits)
             case events.ObjectDeleted(object_kind="Node"):
-                deleted_nodes.add((change.name, event.at_us))
+                deleted_nodes |= {(change.name, event.at_us + delay_us) for delay_us in (0, 50 * SECOND_US)}
             case events.ObjectDeleted(object_kind="Pod", cause="evicted", has_stopped=False):
                 counts["evicted"] += (change.by.rpartition("/")[2], event.at_us) not in deleted_nodes
             case events.ObjectPatched(object_kind="Pod"):

@@ -13,6 +13,7 @@ from scheduler.engine.state.deletion import delete_object
 from scheduler.engine.state.draining import cordon_nodes, resolve_grace_seconds, try_evictions
 from scheduler.engine.state.nodes import check_names, remove_finished_pods, remove_node
 from scheduler.engine.state.policies import check_deletion
+from scheduler.engine.state.removal import BY_USER
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import evict_pods, leave_to_controllers
 
@@ -48,7 +49,7 @@ OldCommand: TypeAlias = _Deletion | _Drain | _NodeDeletion
 
 
 def _delete_object(state: SimulationState, old: _Deletion) -> None:
-    """Finalizers held nothing, and a claim waited for its pods only if those took time."""
+    """Finalizers held nothing. Only a claim that a user deleted lost its volume, and waited if its pods took time."""
     key, seconds = (old.kind, old.namespace, old.name), old.grace_seconds
     check_deletion(state, key)
     target = state.cluster.get(*key)
@@ -58,6 +59,7 @@ def _delete_object(state: SimulationState, old: _Deletion) -> None:
         seconds = 0
     waits = old.kind == "Pod" or (old.kind == "PersistentVolumeClaim" and bool(seconds) and state.has_grace_periods)
     fields = msgspec.structs.asdict(old) | {"grace_seconds": seconds, "is_immediate": not (waits and seconds)}
+    fields["is_requeued"] |= old.kind == "Node" or (old.kind == "PersistentVolumeClaim" and old.by != BY_USER)
     delete_object(state, DeleteObject(**fields))
 
 

@@ -10,7 +10,12 @@ from scheduler.engine.state.nodes import delete_node
 from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.removal import BY_USER, remove
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import check_grace_seconds, delete_gracefully, remove_stopped_pod
+from scheduler.engine.state.termination import (
+    check_grace_seconds,
+    delete_gracefully,
+    leave_to_controllers,
+    remove_stopped_pod,
+)
 
 
 def delete_object(state: SimulationState, command: DeleteObject) -> None:
@@ -24,6 +29,8 @@ def delete_object(state: SimulationState, command: DeleteObject) -> None:
     elif command.is_foreground and waits_in_foreground(state, key):
         begin_deletion(state, key, cause, command.by)
     else:
+        if cause == "evicted" and isinstance(pod := state.cluster.get(*key), Pod):
+            leave_to_controllers(state, [pod])
         by = command.by or ("" if cause else _name_deleter(state, key))
         delete_gracefully(state, key, cause, by, command.grace_seconds, is_immediate=command.is_immediate)
     if command.kind in NEEDED_KINDS and not cause and not is_missing(state, *key):

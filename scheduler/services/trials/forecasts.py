@@ -22,6 +22,7 @@ from scheduler.services.edits.edit_wording import EditsKey, identify_edits
 from scheduler.services.edits.history import is_in_lineage
 from scheduler.services.edits.purposes import list_targets, read_purpose
 from scheduler.services.edits.reruns import list_skipped_edits, plan_later_edits
+from scheduler.services.resources.coverage import list_unlogged_omissions
 from scheduler.services.writing.edit_marks import group_commands, is_applied_fix
 from scheduler.services.writing.remaining_steps import load_snapshot_facts
 from scheduler.services.writing.settling import MAX_STEPS
@@ -183,4 +184,12 @@ def _mask_inputs(
 
 def load_unsimulated(cluster_id: int, progress: Progress | None = None) -> Unsimulated:
     """Return what every run must leave as it is in the cluster's snapshot."""
-    return _unsimulated.get_or_create(store.get_identity(cluster_id), partial(recall_unsimulated, cluster_id, progress))
+
+    def load() -> Unsimulated:
+        cluster = Cluster.objects.get(pk=cluster_id)
+        omissions = store.read_with(
+            cluster_id, cluster.seq, lambda state: list_unlogged_omissions(cluster, state.settings)
+        )
+        return msgspec.structs.replace(recall_unsimulated(cluster_id, progress), omissions=omissions)
+
+    return _unsimulated.get_or_create(store.get_identity(cluster_id), load)
