@@ -177,7 +177,7 @@ def _list_unavailable(state: SimulationState, question: Question, names: list[st
 
 
 def judge_deleted_nodes(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:
-    """Yield what deleting these nodes without a drain does to the control plane, what it risks, and what might delay it."""
+    """Yield what deleting these nodes does to the control plane, what it risks, and what might delay it."""
     yield from judge_control_plane(assessment, names)
     deleted = set(names)
     nodes = (node for node in list_nodes(assessment.run.before) if node.name in deleted)

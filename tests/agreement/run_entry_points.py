@@ -8,8 +8,6 @@ from itertools import count
 from unittest.mock import patch
 
 from scheduler import services, store
-from scheduler.analysis.expansion import list_unapplied
-from scheduler.engine.commands import InitializeObjects
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.settings import Settings
@@ -83,9 +81,7 @@ def count_pods(state):
 
 
 def create_cluster(objects, **settings):
-    cluster = services.cluster_create(f"way-{next(_numbers)}", objects, settings=Settings(**settings))
-    services.execute(cluster.pk, InitializeObjects(tuple(list_unapplied(objects))))
-    return cluster
+    return services.cluster_create(f"way-{next(_numbers)}", objects, settings=Settings(**settings))
 
 
 def run_to_end(cluster):

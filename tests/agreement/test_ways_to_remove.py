@@ -10,11 +10,10 @@ import pytest
 
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
-from scheduler.analysis.expansion import list_unapplied
 from scheduler.analysis.stepping import start_needed_controllers
 from scheduler.analysis.workloads import find_pod_controller
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import DeleteObject, DrainNodes, InitializeObjects, LoadScenario
+from scheduler.engine.commands import DeleteObject, DrainNodes, LoadScenario
 from scheduler.engine.events import ObjectDeleted
 from scheduler.engine.objects import get_kind
 from scheduler.engine.scenario import ScenarioStep
@@ -69,7 +68,6 @@ class Ways:
     def create(self):
         name = f"way-{next(_numbers)}"
         cluster = services.cluster_create(name, self.objects, start_us=10**15, settings=self.settings)
-        services.execute(cluster.pk, InitializeObjects(tuple(list_unapplied(self.objects))))
         finish_run(cluster)
         return cluster
 

@@ -8,12 +8,15 @@ from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 
 from scheduler import store
-from scheduler.engine.commands import LoadScenario
+from scheduler.analysis.expansion import list_unapplied
+from scheduler.engine.commands import InitializeObjects, LoadScenario
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import codec
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.admit import Admission
 from scheduler.manifests.order import rank_of
@@ -23,7 +26,8 @@ from scheduler.models import Cluster, Event
 from scheduler.models.transactions import defer_until_commit, write_atomically
 from scheduler.services.writing.actors import SCHEDULER_SUFFIX
 from scheduler.services.writing.beginning import create_simulation
-from scheduler.services.writing.commit import Committed, record_new_cluster, write
+from scheduler.services.writing.commit import Committed, execute, record_new_cluster, write
+from scheduler.services.writing.edit_marks import mark_snapshot
 from scheduler.services.writing.notifications import publish
 from scheduler.services.writing.past import load_settled_state
 from scheduler.services.writing.staging import Staging
@@ -83,9 +87,25 @@ def cluster_create(
     if scenario is not None:
         steps = plan_steps(scenario, staging.simulation, stored=lambda key: None)
         staging.load_scenario(LoadScenario(scenario.name, steps))
-    for cluster_id in _save(cluster, staging, report_progress, replace, before_commit):
+
+    def finish(stored: Cluster, simulation: Simulation) -> None:
+        if not prepared:
+            _initialize_objects(stored, simulation, list_unapplied(given), actor)
+        if before_commit is not None:
+            before_commit(stored, simulation)
+
+    for cluster_id in _save(cluster, staging, report_progress, replace, finish):
         store.forget(cluster_id)
     return cluster
+
+
+def _initialize_objects(cluster: Cluster, simulation: Simulation, keys: list[ObjectKey], actor: str) -> None:
+    """Do for hand-written objects what a control plane would have done, such as binding claims, as an import does."""
+    command = InitializeObjects(tuple(keys))
+    if keys and fork(simulation).handle(command):
+        execute(cluster.pk, command, actor=actor)
+        cluster.refresh_from_db()
+        mark_snapshot(cluster)
 
 
 def save_empty_cluster(cluster: Cluster, actor: str) -> None:
