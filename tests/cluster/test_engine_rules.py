@@ -11,7 +11,7 @@ from typing import NamedTuple
 import pytest
 
 from scheduler.analysis.settling import play_to_end
-from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteObject, DrainNodes
+from scheduler.engine.commands import DeleteObject, DrainNodes
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
@@ -100,7 +100,7 @@ def simulate(name, case, *, grace_periods):
     write_manifests(state, [place(rule, name) for rule in case.rules], Verb.REPLACE)
     pod, refusal = next(iter(state.pods.values())), ""
     if case.change == EVICT:
-        state.handle(DrainNodes((pod.node_name,), grace_seconds=OWN_GRACE_PERIOD, order=(pod.key,)))
+        state.handle(DrainNodes((pod.node_name,)))
     elif case.change == DELETE:
         state.handle(DeleteObject("Pod", name, pod.name))
     else:
