@@ -45,6 +45,7 @@ class ImportForm(forms.Form):
     pods = forms.ChoiceField(required=False, choices=[("keep", "Keep placement"), ("reschedule", "Reschedule")])
     anonymise = forms.BooleanField(required=False)
     redact = forms.BooleanField(required=False)
+    complete = forms.BooleanField(required=False)
     replace = forms.BooleanField(required=False)
     skip_invalid = forms.BooleanField(required=False)
     instance_types = InstanceTypesField(required=False)
@@ -138,6 +139,7 @@ class ImportForm(forms.Form):
         if data["sample"] and not data["file"]:
             return {"sample": data["sample"], **chosen}
         chosen |= {"reschedule": data["pods"] == "reschedule", "anonymise": data["anonymise"], "redact": data["redact"]}
+        chosen |= {"complete": True} if data["complete"] else {}
         chosen |= {"supplied": supplied} if (supplied := self._dump_supplied()) else {}
         if data["context"]:
             return {"context": data["context"], **chosen}

@@ -99,7 +99,7 @@ def fill_form(
 def read_linked_fields(query: QueryDict) -> dict[str, Any]:
     """Return the fields of a new form whose address names the nodes. The others keep their defaults."""
     switches = {name: True for name in ("force", "delete_emptydir_data") if query.get(name)}
-    return {"selector": query.get("selector", ""), "each": query.get("each", ""), "within_budget": True} | switches
+    return {"selector": query.get("selector", ""), "each": query.get("each", "")} | switches
 
 
 def _is_plain(release: Release) -> bool:

@@ -36,6 +36,7 @@ _INPUTS = {
     "take_ownership": "Takes ownership",
     "instance_types": "With uploaded instance types",
     "no_autoscaler": "Only today’s nodes",
+    "complete": "The files are complete",
     "max_steps": "Step limit: {:,}",
 }
 

@@ -9,6 +9,7 @@ _BLOCKER, _UNKNOWN, _ASSUMED, _UNCHECKED = Level.BLOCKER, Level.UNKNOWN, Level.A
 
 CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
     "The input and the run": {
+        "absent-kinds": ({_UNKNOWN}, "A real cluster's files lack a kind that could stop the change."),
         "described-input": ({_UNKNOWN}, "The input has `kubectl describe` text, which omits scheduling fields."),
         "fixes": ({_UNCHECKED}, "The question is too large to search for fixes."),
         "ignored-fields": (
@@ -18,7 +19,6 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "input-omission": ({_UNKNOWN}, "Part of the input is missing, was skipped or is not simulated."),
         "input-warning": ({_ASSUMED}, "Reading the input gave a warning."),
         "masked-value": ({_UNKNOWN, _ASSUMED, _UNCHECKED}, "The answer reads a value that is masked for this user."),
-        "no-limits": ({_ASSUMED}, "The input lacks a kind that could limit the change, such as ResourceQuota."),
         "no-pods": ({_ASSUMED}, "The input has no pods."),
         "no-scenario": ({_ASSUMED}, "The cluster's scenario and unfinished drains are not played."),
         "other": (set(Level), "An earlier version of Podium, or a Python caller, gave no code."),
@@ -40,6 +40,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "version": ({_ASSUMED}, "The named Kubernetes version is simulated."),
     },
     "Pods and controllers": {
+        "deletion-policy": ({_UNKNOWN}, "Admission may refuse a deletion that a release needs."),
         "controller-deleted": ({_UNKNOWN}, "An evicted pod's controller is being deleted."),
         "disputed-creation": ({_UNKNOWN}, "The cluster refuses to create pods that Podium admits."),
         "disputed-scheduling": ({_UNKNOWN}, "The cluster reports a pod as unschedulable, but Podium finds a node."),
@@ -86,7 +87,6 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "mutating-policies": ({_UNCHECKED}, "Admission policies may change replacement pods."),
         "namespaces": ({_UNCHECKED}, "The input does not list namespaces."),
         "new-webhook": ({_UNKNOWN}, "Pods start only if they are created before the release's webhook."),
-        "node-policies": ({_UNCHECKED}, "An admission policy on nodes or deletions cannot be evaluated."),
         "node-status": ({_UNCHECKED}, "A release resizes an existing Node, but applying it ignores its status."),
         "node-port-range": ({_UNKNOWN}, "The cluster's range of node ports is unknown."),
         "object-quota": ({_BLOCKER, _UNKNOWN}, "The release exceeds, or may exceed, a quota on object counts."),
@@ -182,7 +182,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "unknown-strategy": ({_UNKNOWN}, "The way that an operator replaces pods is not simulated."),
     },
     "Drains and outages": {
-        "budget": ({_BLOCKER}, "A PodDisruptionBudget keeps refusing an eviction."),
+        "budget": ({_BLOCKER}, "A disruption budget keeps a pod from being evicted."),
         "control-plane": ({_BLOCKER, _UNKNOWN}, "The control plane stops, or may stop."),
         "cordon-refused": ({_BLOCKER}, "Admission refuses to cordon a node."),
         "disputed-budget": ({_UNKNOWN}, "The cluster's status of a disruption budget contradicts Podium's."),
@@ -190,6 +190,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "failing-replacement": ({_UNKNOWN}, "A failing pod's replacement may fail too, and use up its budget."),
         "finalizer": ({_UNKNOWN, _UNCHECKED}, "A drain or a deletion waits until a controller removes a finalizer."),
         "exit-code": ({_ASSUMED}, "A killed container exits with code 137, which a Job's podFailurePolicy reads."),
+        "incomplete-budget": ({_UNKNOWN}, "A PodUnavailableBudget is invalid, or was stored without its spec."),
         "job-disruption": ({_UNKNOWN}, "It is unknown whether a Job survives the loss of its pods."),
         "local-data": ({_BLOCKER, _ASSUMED}, "A pod's emptyDir data blocks the drain, or local data is deleted."),
         "lost-nodes": ({_ASSUMED}, "Lost nodes stay in the cluster, and the node controller has its default flags."),
@@ -197,6 +198,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "several-budgets": ({_BLOCKER}, "A pod cannot be evicted, because it has several disruption budgets."),
         "stuck-deletion": ({_BLOCKER}, "A drain waits for a pod that is stuck in Terminating."),
         "surge-limit": ({_BLOCKER}, "A NodePool's limit has no room for the surge."),
+        "unavailable-budget": ({_UNKNOWN}, "More pods go than a PodUnavailableBudget allows at once."),
         "unlabelled-nodes": ({_ASSUMED}, "Nodes without the label of `--each` are never lost."),
         "unmanaged-pod": ({_BLOCKER}, "A pod without a controller blocks the drain."),
         "unreachable-node": ({_BLOCKER}, "A drain never ends, because the node cannot confirm deletions."),

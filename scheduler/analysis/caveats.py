@@ -46,6 +46,8 @@ def format_flag(mention: Mention) -> str:
 
 
 def format_shared(mention: Mention) -> str:
+    if mention.option == "complete":
+        return "import the files again as complete"
     is_upload = mention.option == "instance_types" and mention.is_instruction
     return SUPPLY_TYPES.lower() if is_upload else format_flag(mention)
 

@@ -131,7 +131,7 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     server, by resource; plain files have at most "events". `api_versions` are the group versions that the server had,
     if a dump recorded them. `read_at` is when Podium read the lists, in RFC 3339. `custom` is None if nothing is known
     about custom resources. `deleted` has the deleted objects that would otherwise seem to be omitted, and `not_found`
-    those that the cluster reports as not found.
+    those that the cluster reports as not found. `is_whole`: the user has said that plain files lack no kind.
     """
 
     lists: dict[str, ListStatus] = {}
@@ -141,6 +141,7 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     custom: CustomCoverage | None = None
     deleted: tuple[tuple[str, str, str], ...] = ()
     not_found: tuple[tuple[str, str, str], ...] = ()
+    is_whole: bool = False
 
     def __bool__(self) -> bool:
         return any(msgspec.structs.astuple(self))
@@ -216,4 +217,6 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
         custom = self.custom.merge(other.custom) if self.custom and other.custom else self.custom or other.custom
         deleted = tuple(sorted({*self.deleted, *other.deleted}))
         not_found = tuple(sorted({*self.not_found, *other.not_found}))
-        return Coverage(lists, self.notices, versions, read_at, custom, deleted, not_found).add_notices(other.notices)
+        is_whole = self.is_whole or other.is_whole
+        merged = Coverage(lists, self.notices, versions, read_at, custom, deleted, not_found, is_whole)
+        return merged.add_notices(other.notices)

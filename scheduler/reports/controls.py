@@ -16,6 +16,8 @@ _CONTROLS = {
     "within_budget": ("the option “Pass if the disruption budgets hold”", ""),
     "force_conflicts": ("the option “Force conflicts”", ""),
     "take_ownership": ("the option “Take ownership”", ""),
+    "complete": ("", "tick “The files are complete”"),
+    "no_autoscaler": ("", "tick “Use only today’s nodes”"),
     "surge": ("“Surge” set to {}", ""),
     "restarts": ("", "set “Compare by” to restarting the workloads"),
     "max_steps": ("“Step limit”", ""),

@@ -9,17 +9,20 @@ from itertools import chain
 from typing import TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
-from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.caveats import Caveat, Level, Parts, find_option, select_level
 from scheduler.analysis.coverage import list_input_notices
 from scheduler.analysis.ignored_fields import IGNORED_FIELDS
+from scheduler.analysis.ways_on import find_way_on
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
-from scheduler.engine.notices import format_omissions
+from scheduler.engine.notices import NOT_CHECKED, format_omissions
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.what_if import drain, outage, profile, scale_up
+from scheduler.what_if.absent_kinds import ABSENT_KINDS, judge_absent_kinds
 from scheduler.what_if.assessment import TaskResult, list_all_workloads, list_existing_problems
 from scheduler.what_if.assumptions import assume_pod_starts
 from scheduler.what_if.baseline import Baseline
@@ -146,7 +149,7 @@ class Analysis:
         """Return the answer, and the target whose details it has: the worst domain, or the best candidate."""
         by_target: dict[tuple[str, ...], list[tuple[Task, Result]]] = {}
         for task, result in results:
-            result = msgspec.structs.replace(result, workloads=merge_by_owner(result.workloads))
+            result = replace(result, workloads=merge_by_owner(result.workloads))
             by_target.setdefault(task.target, []).append((task, result))
         groups = [sorted(group, key=lambda part: part[0].seed) for group in by_target.values()]
         parts = list(chain(*groups) if self._solver.combines_seeds else map(_merge_seeds, groups))
@@ -220,6 +223,8 @@ class Analysis:
             result.verdict = verdict
             mention_omissions(result, are_gaps=self._has_only_gaps(result))
         result.condition = result.describe_new_nodes() if result.verdict == "ok" else ""
+        if result.verdict == "unknown":
+            result.extend_summary(self._find_way_on(result))
         mention_deleted_claims(result)
         mention_quiet_pool(result)
         if not (result.pictures.before or baseline.run.stop or self.question.is_over_time):
@@ -228,11 +233,23 @@ class Analysis:
             complete_map(result, baseline.state)
         result.existing_problems = list_existing_problems(baseline)
         titles = [amendment.title for amendment in self.question.amendments]
-        result.baseline = msgspec.structs.replace(baseline.changes, fixes=titles)
+        result.baseline = replace(baseline.changes, fixes=titles)
 
     def _has_only_gaps(self, result: Result) -> bool:
         gaps = format_omissions(notice for notice in list_input_notices(self.simulation, ()) if notice.is_gap)
-        return all(caveat.text in gaps for caveat in select_level(result.caveats, Level.UNKNOWN))
+        unknowns = select_level(result.caveats, Level.UNKNOWN)
+        return all(caveat.text in gaps or caveat.code == ABSENT_KINDS for caveat in unknowns)
+
+    def _find_way_on(self, result: Result) -> Parts:
+        """Return the sentences that say how to get a verdict, unless the summary names an option already."""
+        unknowns = select_level(result.caveats, Level.UNKNOWN)
+        if [caveat.code for caveat in unknowns] == [ABSENT_KINDS]:
+            result.set_caveats(replace(found, is_told=True) if found in unknowns else found for found in result.caveats)
+            return unknowns[0].list_parts()
+        if find_option(result.get_summary().list_parts()):
+            return ()
+        release = self.question.release
+        return find_way_on(unknowns, is_release=bool(release and not release.server_answers))
 
     def _list_caveats(self, result: Result, baseline: Baseline) -> Iterator[Caveat]:
         """Yield the result's caveats among those of the input."""
@@ -242,11 +259,16 @@ class Analysis:
             yield Caveat.unknown("input-omission", text)
         yield Caveat.assumption("version", self.simulation.settings.describe_version())
         yield from (Caveat.assumption("manifest-warning", text) for text in (release.warnings if release else ()))
-        yield from list_caveats(result)
+        is_whole = self.question.complete or self.simulation.settings.get_coverage().is_whole
+        yield from (caveat for caveat in list_caveats(result) if not (is_whole and caveat.code == "unlisted-admission"))
+        if result.verdict != "fails" and not is_whole and self.question.kind != "profile":
+            yield from judge_absent_kinds(self.simulation, result, evicts=self.question.kind in ("drain", "scale-down"))
         for caveat in select_level(baseline.caveats, Level.ASSUMPTION):
             if not (self.question.scenario and caveat.code == "no-pods"):
                 yield caveat
         for notice in (notice for notice in notices if not notice.is_omission):
+            if is_whole and notice.code == NOT_CHECKED:
+                continue
             yield Caveat.assumption("ignored-fields" if notice.code == IGNORED_FIELDS else "input-warning", str(notice))
         if not self.question.is_over_time:
             yield assume_pod_starts(has_grace_periods=baseline.source.has_grace_periods)
@@ -257,7 +279,7 @@ def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
     task, result = min(
         runs, key=lambda run: (VERDICTS.index(run[1].verdict), run[1].budgets_hold, -len(run[1].launches))
     )
-    result = msgspec.structs.replace(result)
+    result = replace(result)
     result.seeds = result.seeds or [one.verdict for _, one in runs]
     if len(verdicts := Counter(result.seeds)) > 1:
         result.depends_on_ties, tried = True, count(len(result.seeds), "seed")

@@ -90,10 +90,11 @@ from scheduler.what_if.result import (
     sort_workloads,
 )
 from scheduler.what_if.run import Run, Step, needs_copy
+from scheduler.what_if.unavailable_budgets import judge_unavailable_budgets
 from scheduler.what_if.unchecked import judge_ignored_fields
 
 MAX_DOUBTED = 50
-"""The maximum number of workloads with a Pending pod that are checked for causes that are not simulated."""
+"""How many workloads with a Pending pod are checked for causes that are not simulated, once one fails for certain."""
 _CHEAP_PODS, _MAX_POOL_CHECKS = 300, 5
 _VOLUME_PLUGINS = ("VolumeBinding", "VolumeZone")
 _REFUSED_PODS = "The API server refuses its pods"
@@ -147,7 +148,7 @@ class Assessment:
         self.webhooks: list[str] = []
         self.counts: dict[ObjectKey, WorkloadSummary] = {}
         self.deleted_claims = 0
-        self._doubted = 0
+        self._doubted, self._has_failure = 0, False
         self._controllers, self._controllers_seq = ControllerFinder(run.after, run.before), run.after.seq
         self._admission_doubts: dict[ObjectKey, Caveat] = {}
         self._rejected: dict[str, Failure | str] = {}
@@ -189,6 +190,7 @@ class Assessment:
         for key, after in self.counts.items():
             before = self.baseline.replicas.get(key) or WorkloadSummary(key)
             workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
+            self._has_failure |= workloads[-1].status in FAILING
             if run.victims:
                 preemptions.explain(workloads[-1], disrupted.get(key, []), names_preemptors=self._names_preemptors)
             moves += self._match_replacements(after, disrupted.get(key, []))
@@ -198,6 +200,7 @@ class Assessment:
             self.deleted_claims = len(claims)
             self.add(build_deletion_caveat(run, claims))
         self.collect(judge_devices(run))
+        self.collect(judge_unavailable_budgets(run, self.baseline.source))
         self.collect(judge_ignored_fields(state, map(self.find_owner, self.counts)))
         self.collect(self._judge_quiet_pools(workloads))
         self.collect(Caveat.assumption("operator-pods", text) for text in describe_replacements(run.disrupted.values()))
@@ -472,7 +475,7 @@ class Assessment:
             return caveat or self._judge_withdrawn(key) or self._judge_ignored(key)
         self._doubted += 1
         pod = choose_pending(state, after)
-        is_checked = self._doubted <= MAX_DOUBTED or not has_matching_profile(state, pod)
+        is_checked = self._doubted <= MAX_DOUBTED or not self._has_failure or not has_matching_profile(state, pod)
         caveat = unknowns.judge_pending_pod(self.baseline, state, pod) if is_checked else None
         if caveat and (bare := unknowns.strip_unknown_needs(self.baseline, state, pod)):
             pod, caveat, after = bare, None, copy(after)

@@ -54,7 +54,6 @@ NO_AUTOSCALER = AutoscalerInputs(no_autoscaler=True)
 _QUICK_SEEDS = (2, 4)
 """With these, a release's old pods stop at once, as many do. With the others, they use their whole grace period."""
 _COUNTING_PLUGINS = ("PodTopologySpread", "InterPodAffinity")
-_LIMITING_KINDS = ("PodDisruptionBudget", "ResourceQuota", "LimitRange", "CSINode")
 
 
 class Baseline:
@@ -300,9 +299,6 @@ class Baseline:
             yield Caveat.assumption("settled-first", f"{text} The result is compared with the cluster after that.")
         if not state.pods:
             yield Caveat.assumption("no-pods", "The input has no pods.")
-        if absent := [kind for kind in _LIMITING_KINDS if not any(state.objects(kind))]:
-            text = f"The input has no {join_words(absent, 'or')} objects, so none limits the change."
-            yield Caveat.assumption("no-limits", text)
         if self.injected:
             names = list_some(sorted(map(format_title, self.injected)))
             text = f"New pods get the sidecars and other additions that running pods have: {names}."

@@ -35,12 +35,12 @@ from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
 from scheduler.engine.state.draining import list_drained_pods, list_stuck_pods
-from scheduler.engine.state.evictions import PodEviction, list_empty_dirs, plan_drain
+from scheduler.engine.state.evictions import EvictionApi, PodEviction, list_empty_dirs, plan_drain
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_staying, is_updating_request
 from scheduler.engine.state.stopping import describe_node_failure
 from scheduler.engine.state.write_requests import build_creation, build_eviction, build_stored_manifest, build_update
-from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
+from scheduler.what_if.absent_kinds import judge_absent_kinds
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
@@ -144,8 +144,6 @@ class EditAssessment(Assessment):
             self.webhooks += review.webhooks
             if review.refusal:
                 yield Caveat.about("admission", key, f"a real API server refuses it: {review.refusal}.")
-            elif review.doubt and key[0] == "Node":
-                yield UNCHECKED_POLICIES
             elif review.doubt:
                 yield Caveat.about("admission", key, review.doubt)
 
@@ -188,6 +186,9 @@ class EditAssessment(Assessment):
         deleted_pods = self._find_pods_of_deleted_nodes()
         if deleted_pods or self.lost:
             mark_broken_budgets(self, task.result, deleted_pods)
+        if task.result.verdict != "fails":
+            task.result.add_caveats(*judge_absent_kinds(run.source, task.result, evicts=bool(self._drained)))
+            task.result.verdict = decide_verdict(task.result.caveats, task.result.workloads)
         return task
 
     def _find_pods_of_deleted_nodes(self) -> set[str]:
@@ -286,8 +287,10 @@ class EditAssessment(Assessment):
                 why = f"its node is {describe_node_failure(state, eviction.pod)}"
                 yield Caveat.blocker("stuck-deletion", key, f"{key[2]} stays Terminating, because {why}.", node=name)
                 continue
-            why = _explain_remaining(state, eviction)
+            holding = EvictionApi(state).find_holding_budget(eviction.pod)
+            why = holding.refusal if holding else _explain_remaining(state, eviction)
             may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)
+            may_be_deleted &= not (holding and holding.protects_against("DELETE"))
             if eviction.fate == "blocked" and may_be_deleted and name in self._drained:
                 self.blocked_nodes.add(name)
             yield Caveat.blocker("eviction", key, f"It is still on {name}", f"{why and ': '}{why}.", node=name)

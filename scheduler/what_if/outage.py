@@ -26,7 +26,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
 from scheduler.engine.volumes.zones import ZONE, get_zone
-from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, find_outage_refusals
+from scheduler.what_if.admission.nodes import find_outage_refusals
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import Baseline
@@ -86,12 +86,12 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     _stop_supply(run, question, names, is_autoscaled=baseline.is_autoscaled)
     start_us = run.after.now_us
     pods = _list_active_pods(run.after, names)
-    refused, has_doubts = find_outage_refusals(run, pods)
+    refused, doubts = find_outage_refusals(run, pods)
     loss = NodeLoss(baseline, run, pods, refused)
     loss.play(out_of_service=question.out_of_service)
     assessment = Assessment(baseline, run, question.group_by)
     assessment.lost = frozenset(names)
-    assessment.collect([UNCHECKED_POLICIES] if has_doubts else [])
+    assessment.collect(doubts)
     assessment.collect(judge_control_plane(assessment, names))
     detection_seconds = run.after.settings.behavior.node_monitor_grace_seconds
     others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"

@@ -21,6 +21,7 @@ from scheduler.what_if.option import Names, Option
 Kind = Literal["apply", "outage", "drain", "scale-up", "scale-down", "profile"]
 MAX_SEEDS, MAX_SURGE, MAX_NODE_TYPES = 50, 1_000, 20
 MAX_PROFILES, DEFAULT_RESTARTS, _MAX_RESTARTS = 7, 3, 20
+COMPLETE_HELP = "the files are complete: the cluster has no objects of a kind that they lack"
 TOOLS = ("kubectl", "kubectl-server-side", "helm3", "helm4")
 _RELEASE_OPTIONS = ("manifest", "namespace", "tool", "helm_release", "scope", "force_conflicts", "take_ownership")
 
@@ -63,7 +64,7 @@ USAGES: dict[Kind, Usage] = {
         "specify a scheduler configuration, a version, restarts or a scenario",
     ),
 }
-COMMON_OPTIONS = ("group_by", "seeds", "max_steps", "instance_types", "node_groups", "no_autoscaler")
+COMMON_OPTIONS = ("group_by", "seeds", "max_steps", "instance_types", "node_groups", "no_autoscaler", "complete")
 NODE_OPTIONS = ("selector", "nodes", "each")  # mutually exclusive
 
 Mark = Literal["oversized", "late", "repeated", "generated", "versioned", "owned"]
@@ -255,6 +256,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
         ),
     ] = None
     profiles: tuple[ProfileChoice, ...] = ()
+    complete: Annotated[bool, Option(COMPLETE_HELP)] = False
 
     @property
     def is_over_time(self) -> bool:

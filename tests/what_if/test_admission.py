@@ -328,7 +328,7 @@ def test_a_policy_also_refuses_replacements_and_hooks():
         (webhook("pods/eviction"), "fails"),
         (webhook("pods/exec"), "ok"),
         (policy("false", "nodes"), "fails"),
-        (policy("request.userInfo.username == 'a'", "nodes"), "ok"),
+        (policy("request.userInfo.username == 'a'", "nodes"), "unknown"),
     ],
 )
 def test_evictions_and_cordons_are_admitted(objects, verdict):
@@ -367,14 +367,13 @@ def test_a_port_that_kubectl_did_not_apply_stays(applied, verdict):
     [
         (policy("oldObject.metadata.labels.app != 'web'", "pods", operations=["DELETE"]), "fails"),
         (policy("oldObject.metadata.labels.app != 'db'", "pods", operations=["DELETE"]), "ok"),
-        (policy("request.userInfo.username == 'a'", "pods", operations=["DELETE"]), "ok"),
+        (policy("request.userInfo.username == 'a'", "pods", operations=["DELETE"]), "unknown"),
     ],
 )
 def test_outages_and_rollouts_need_to_delete_pods(objects, verdict):
     live = [*NODES, *objects, *running(deployment("web", 1), "n1")]
     for result in (ask(live, "outage", nodes=("n1",)), ask(live, "apply", [deployment("web", 1, cpu=2)])):
         assert result.verdict == verdict
-        assert ("admission policies on nodes and deletions" in result.not_checked) == ("userInfo" in str(objects))
 
 
 @pytest.mark.parametrize(("backend", "verdict"), [("n1", "fails"), ("n2", "ok")])

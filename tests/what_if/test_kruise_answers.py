@@ -32,7 +32,10 @@ def release(change, rewrite=list, **rolling):
 
 def apply(objects, united):
     question = Question(
-        "apply", read_release([Source("new", content=json.dumps(united).encode())], secret=b"key"), seeds=1
+        "apply",
+        read_release([Source("new", content=json.dumps(united).encode())], secret=b"key"),
+        seeds=1,
+        complete=True,
     )
     return Analysis(load(objects, start_us=newest_us(objects)), question, suggests_fixes=False).answer()
 

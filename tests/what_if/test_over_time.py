@@ -133,6 +133,7 @@ def test_a_profile_that_places_more_pods_on_the_same_nodes_is_recommended():
 
 
 def test_nothing_is_recommended_without_evidence():
+    way_on = "For a comparison, add pods that can move, or give a scenario."
     for workloads, reason in (
         ([], "Restarts replace no pod"),
         ([deployment("full", 3, "3")], "No waiting pod gets"),
@@ -140,7 +141,7 @@ def test_nothing_is_recommended_without_evidence():
         ([*(pod(f"on-{on}", on) for on in ("a1", "b1", "c1")), *running(deployment("web", 1), "a1")], "could free one"),
     ):
         result = ask([*zoned_nodes(), *workloads], "profile", restarts=1, profiles=PACKING)
-        assert (result.verdict, result.summary) == ("unknown", "There is nothing to compare.")
+        assert (result.verdict, result.summary) == ("unknown", f"There is nothing to compare. {way_on}")
         assert not result.over_time.recommended
         assert reason in read_caveats(result, "nothing-placed")
     cut_short = ask([*zoned_nodes(), *spread_singles()], "profile", restarts=3, max_steps=12, profiles=PACKING)
@@ -295,7 +296,10 @@ def test_a_wait_beyond_the_horizon_is_not_blamed_on_the_steps(method):
     else:
         result = play(zoned_nodes(), json.dumps([{"at": "1s", "object": slow}]))
     assert (result.verdict, result.exhausted, read_caveats(result, "step-limit")) == ("unknown", False, "")
-    assert result.summary == "The profiles were not compared: a run did not end."
+    assert (
+        result.summary
+        == "The profiles were not compared: a run did not end. For a verdict, ask about a smaller change."
+    )
     assert "Still to come" in read_caveats(result, "time-limit")
 
 

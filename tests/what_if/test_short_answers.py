@@ -180,5 +180,5 @@ def test_objects_that_a_dump_may_lack_are_not_called_unsimulated(code, lead):
     release = Release([deployment(name, 1, "10m") for name in "vwxyz"])
     result = Analysis(state, Question("apply", release=release)).answer()
     assert (result.verdict, result.summary[: len(lead)]) == ("unknown", lead)
-    assert result.summary.endswith("a ends at its limit of 5 pods.")
+    assert "a ends at its limit of 5 pods. For a verdict, add what the input lacks" in result.summary
     assert (len(result.pictures.ready), result.pictures.undrawn_ready) == (4, 1)

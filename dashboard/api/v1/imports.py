@@ -30,6 +30,7 @@ class ImportOptions(Schema):
     skip_invalid: bool = Field(False, description="Import the valid objects of a file that has invalid ones.")
     reschedule: bool = Field(False, description="Unbind the pods, so that they are scheduled again.")
     redact: bool = Field(False, description="Drop sensitive values.")
+    complete: bool = Field(False, description="The cluster has no objects of a kind that the files lack.")
     anonymise: bool = Field(False, description="Replace names and drop what scheduling does not read.")
     node_groups: list[str] = Field([], description="Size limits of cluster-autoscaler's groups, as `NAME:MIN:MAX`.")
     keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")

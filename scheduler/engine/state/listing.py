@@ -6,7 +6,7 @@ from scheduler.engine.cluster.listing import Listing
 from scheduler.engine.cluster.listing import is_from_server as is_from_server
 from scheduler.engine.events import CoverageChanged
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import get_controller
 from scheduler.engine.state.state import SimulationState
 
@@ -37,6 +37,22 @@ def is_known(state: SimulationState, kind: str) -> bool:
 def is_hand_written(state: SimulationState) -> bool:
     """Return whether no real cluster lies behind the input, which could have objects that it lacks."""
     return not state.settings.get_coverage().lists and not is_from_server(next(iter(state.objects("Node")), None))
+
+
+def may_lack_kind(state: SimulationState, kind: str) -> bool:
+    """Return whether plain files from a real cluster have none of its objects of a kind, and may have left them out.
+
+    The manual's kubectl line leaves out no built-in kind. Its output has Namespaces, and ServiceAccounts or
+    PriorityClasses, which a casual `kubectl get` has not.
+    """
+    coverage = state.settings.get_coverage()
+    if coverage.is_whole or get_kind(kind).resource in coverage.lists or is_known(state, kind):
+        return False
+    if not any(map(is_from_server, state.objects("Node"))):
+        return False
+    return not (
+        is_listed(state, "Namespace") and (is_listed(state, "ServiceAccount") or is_listed(state, "PriorityClass"))
+    )
 
 
 def omits_kind(state: SimulationState, kind: str) -> bool:

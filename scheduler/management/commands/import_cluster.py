@@ -37,6 +37,7 @@ from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.loading.imports import Imported, cluster_import
 from scheduler.services.loading.resuming import choose_resume
 from scheduler.services.writing.snapshot_analyses import analyze_snapshot
+from scheduler.what_if.question import COMPLETE_HELP
 
 INTERRUPTED = 130
 EXAMPLE = f"To dump a cluster: {DUMP}"
@@ -58,6 +59,7 @@ class Command(PodiumCommand):
         )  # fmt: skip
         parser.add_argument("--anonymise", action="store_true", help="replace names; drop env, args and annotations")
         add_redact_options(parser)
+        parser.add_argument("--complete", action="store_true", help=COMPLETE_HELP)
         parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and import the rest")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
@@ -94,6 +96,7 @@ class Command(PodiumCommand):
                     reschedule=options["pods"] == "reschedule",
                     anonymise=options["anonymise"],
                     redact=options["redact"],
+                    complete=options["complete"],
                     keep_annotations=read_kept_annotations(options),
                     kube_version=options["kube_version"],
                     supplied=supplied,

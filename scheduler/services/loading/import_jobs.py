@@ -99,7 +99,8 @@ def import_start(user: Any, name: str, **arguments: Any) -> Job:
     """Create a background job that imports a cluster called `name`. It starts once the transaction commits.
 
     `arguments` gives the source (`file` and `file_name`, or `sample`, or `context`) and the options `skip_invalid`,
-    `replace`, `reschedule`, `anonymise`, `redact`, `keyed_draws`, `resume` and `supplied` (`SuppliedInputs` as JSON).
+    `replace`, `reschedule`, `anonymise`, `redact`, `complete`, `keyed_draws`, `resume` and `supplied`
+    (`SuppliedInputs` as JSON).
     `more_files` lists further uploads, each with its `file` and `file_name`.
     """
     with transaction.atomic():
@@ -324,6 +325,7 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", uploads: list[So
         reschedule=wanted.get("reschedule", False),
         anonymise=wanted.get("anonymise", False),
         redact=wanted.get("redact", False),
+        complete=wanted.get("complete", False),
         keyed_draws=wanted.get("keyed_draws", False),
         resume=wanted.get("resume", "if-recorded"),
         supplied=msgspec.convert(wanted.get("supplied", {}), SuppliedInputs),

@@ -21,7 +21,7 @@ from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.config.policy import check_priorities_apply
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
-from scheduler.engine.notices import Notice, build_omission
+from scheduler.engine.notices import Coverage, Notice, build_omission
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import has_redacted_values
@@ -95,6 +95,7 @@ def cluster_import(
     reschedule: bool = False,
     anonymise: bool = False,
     redact: bool = False,
+    complete: bool = False,
     keep_annotations: Sequence[str] = (),
     kube_version: str = "",
     supplied: SuppliedInputs = NOTHING_SUPPLIED,
@@ -160,7 +161,8 @@ def cluster_import(
         notices += configuration_notices
         shown = (notice for notice in (*reader.report.warnings, *notices) if notice is not SKIPPED)  # errors are listed
         reader.report.warnings = list(dict.fromkeys(shown))
-        settings = _build_settings(reader, kube_version, run).replace_coverage(reader.coverage.add_omissions(notices))
+        coverage = reader.coverage.add_omissions(notices).merge(Coverage(is_whole=complete))
+        settings = _build_settings(reader, kube_version, run).replace_coverage(coverage)
         if controllers:
             settings = msgspec.structs.replace(settings, controllers=True)
         if keyed_draws and not (run and keyed_draws == "unless-recorded"):

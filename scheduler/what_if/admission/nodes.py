@@ -25,8 +25,6 @@ from scheduler.what_if.result import Failure
 from scheduler.what_if.run import Run
 
 _NOT_TAINTED = "Its node cannot be tainted, so its pods are not evicted"
-UNEVALUATED = "admission policies on nodes and deletions"
-UNCHECKED_POLICIES = Caveat.not_checked("node-policies", UNEVALUATED)
 
 
 def judge_drain(assessment: Assessment, name: str) -> Iterator[Caveat]:
@@ -40,7 +38,7 @@ def judge_drain(assessment: Assessment, name: str) -> Iterator[Caveat]:
             cause = "It cannot be cordoned", f": {review.refusal}."
             yield Caveat.blocker("cordon-refused", ("Node", "", name), *cause, node=name)
         if review.doubt:
-            yield UNCHECKED_POLICIES
+            yield Caveat.unknown("admission", f"The cordon of {name}: {review.doubt}", subject=("Node", "", name))
     for pod in list_drained_pods(run.before, name):
         review = review_request(run, build_eviction(pod))
         assessment.webhooks += review.webhooks
@@ -55,8 +53,8 @@ def block_eviction(pod: Pod, refusal: str) -> Caveat:
     return Caveat.blocker("eviction-refused", get_key("Pod", pod), *cause, node=pod.node_name)
 
 
-def find_outage_refusals(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, Failure], bool]:
-    """Return why each pod cannot be removed from its lost node, and whether a policy could not be evaluated.
+def find_outage_refusals(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, Failure], list[Caveat]]:
+    """Return why each pod cannot be removed from its lost node, and the first doubt about that, if any.
 
     `pods` are those of each lost node. One pod stands for the others of its controller.
     """
@@ -71,7 +69,8 @@ def find_outage_refusals(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str
                 stuck[pod.key] = Failure.quote(_NOT_TAINTED, tainting.refusal)
             elif reviews[owner].refusal:
                 stuck[pod.key] = Failure.quote("Its pods cannot be deleted from the lost node", reviews[owner].refusal)
-    return stuck, any(review.doubt for review in reviews.values())
+    doubts = [Caveat.about("admission", key, review.doubt) for key, review in reviews.items() if review.doubt]
+    return stuck, doubts[:1]
 
 
 def _review_node_update(run: Run, name: str, spec: Manifest, lost: Collection[str] = ()) -> Review:

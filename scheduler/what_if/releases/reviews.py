@@ -17,7 +17,6 @@ from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, list_webhooks
 from scheduler.engine.state.write_requests import build_creation, build_stored_manifest, build_update
 from scheduler.engine.validation.api_versions import is_built_in
-from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted, review_deletion, review_request
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.assumptions import AS_RUN
@@ -105,7 +104,7 @@ def judge_deletions(assessment: Assessment, release: Release) -> Iterator[Caveat
         review = review_deletion(run, old)
         assessment.webhooks += review.webhooks
         if review.doubt:
-            yield UNCHECKED_POLICIES
+            yield Caveat.about("deletion-policy", key, f"its deletion: {review.doubt}")
         if review.refusal and run.assumptions == AS_RUN:  # Run has carried it out, as for the garbage collector
             yield Caveat.about("admission", key, f"a real API server refuses its deletion: {review.refusal}.")
         elif review.refusal:

@@ -1,0 +1,31 @@
+"""Doubts a verdict if a real cluster's files lack a kind that could decide it."""
+
+from scheduler.analysis.caveats import Caveat, instruct
+from scheduler.engine.formatting import list_some
+from scheduler.engine.state.listing import may_lack_kind
+from scheduler.engine.state.state import SimulationState
+from scheduler.what_if.result import Result
+
+ABSENT_KINDS = "absent-kinds"
+_ADMITTING_KINDS = (
+    "ResourceQuota", "LimitRange", "ServiceAccount", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration",
+    "ValidatingAdmissionPolicy",
+)  # fmt: skip
+
+
+def judge_absent_kinds(state: SimulationState, result: Result, *, evicts: bool) -> list[Caveat]:
+    """Return the doubt about the result of a change to `state`, if any. `evicts` says that the change is a drain."""
+    kinds = ["PodDisruptionBudget"] if evicts and result.moves else []
+    if result.moves or any(row.after > row.before or _has_new_pods(row.status, row.after) for row in result.workloads):
+        kinds += _ADMITTING_KINDS
+        kinds += ["CSINode"] if any(state.objects("PersistentVolumeClaim")) else []
+    if not (absent := [kind for kind in kinds if may_lack_kind(state, kind)]):
+        return []
+    text = f"The files lack {'a kind' if len(absent) == 1 else 'kinds'} that could stop this: {list_some(absent)}. "
+    return [
+        Caveat.unknown(ABSENT_KINDS, text, "Use podium dump or, if the cluster has none, ", instruct("complete"), ".")
+    ]
+
+
+def _has_new_pods(status: str, ready: int) -> bool:
+    return status in ("created", "updated", "recovers") and ready > 0
