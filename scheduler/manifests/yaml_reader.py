@@ -17,6 +17,9 @@ from scheduler.manifests.record import RECORD_FIELD
 
 _BREAK = re.compile(r"\r\n|[\n\r\x85\u2028\u2029]")
 _TABLE = re.compile(r"\s*(?:Name: {2,}\S|(?:NAMESPACE|NAME|LAST SEEN) {2,}[A-Z])")  # kubectl describe, kubectl get
+_ENDS_EARLY = (
+    'the file ends early: its list lacks the closing "kind: List". Save it again or, if it is whole, add that line'
+)
 
 
 class _Text:
@@ -30,6 +33,10 @@ class _Text:
         part = self.lines[first:end] or [""]
         part[0] = " " * column + part[0][column:]
         return first + 1 + (field_line("\n".join(part), path) if path else 0)
+
+    def find_last_line(self, end: int) -> int:
+        """Return the number of the last line up to `end` that is not blank."""
+        return next((number for number in range(min(end, len(self.lines)), 0, -1) if self.lines[number - 1].strip()), 0)
 
 
 def read_yaml(
@@ -52,6 +59,8 @@ def read_yaml(
         for value, start in builder.documents():
             if value is not None:
                 found = True
+                if is_manifest and _is_cut_off(lines, builder, value):
+                    raise FileError(InputProblem(name, lines.find_last_line(builder.end), _ENDS_EARLY))
                 if take_record is not None and isinstance(value, dict) and {"items", RECORD_FIELD} <= value.keys():
                     take_record(value[RECORD_FIELD], start[0] + 1)
                 yield from _items(name, lines, builder, value, start)
@@ -70,6 +79,21 @@ def read_yaml(
         ) from None
     except yaml.YAMLError as error:
         raise FileError(InputProblem(name, 0, f"malformed YAML: {' '.join(str(error).split())}")) from None
+
+
+def _is_cut_off(lines: _Text, builder: Parser, value: Any) -> bool:
+    """Return whether a document is the beginning of a List as kubectl and Podium write it, with `kind` after `items`.
+
+    YAML that is cut off is mostly still valid, so nothing else shows it.
+    """
+    keys = list(value) if isinstance(value, dict) else []
+    if "apiVersion" not in keys or not {*keys} <= {"apiVersion", RECORD_FIELD, "items", "kind"}:
+        return False
+    if keys[-1] == "kind":
+        return "items" in keys and not str(value["kind"]).endswith("List")
+    line, column = builder.starts[-1] if builder.starts else (0, 0)
+    is_closed = "".join(lines.lines[line : line + 1])[column : column + 1] == "]"
+    return "kind" not in keys and keys[-1] != "apiVersion" and not is_closed
 
 
 def _advice(text: str, lines: _Text, mark: Any) -> str:
