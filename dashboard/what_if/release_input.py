@@ -23,18 +23,16 @@ class ReleaseInput(NamedTuple):
 
 
 def read_release_input(request: HttpRequest) -> ReleaseInput:
-    """Uploaded files take the place of pasted text. Raises `Invalid`."""
-    texts: list[str] = []
-    files = []
-    for name, upload in name_uploads(request.FILES.getlist("file")).items():
+    """Return the pasted text and the uploaded files as one release. Raises `Invalid`."""
+    pasted, uploads = request.POST.get("manifest", ""), name_uploads(request.FILES.getlist("file"))
+    texts = [pasted] if pasted.strip() or not uploads else []
+    files = [Source("pasted text" if uploads else "manifest", content=text.encode()) for text in texts]
+    for name, upload in uploads.items():
         if sum(map(len, texts)) > MAX_TEXT_BYTES:  # the question refuses that much
             break
         texts.append(read_upload(upload))
         files.append(Source(name, content=texts[-1].encode()))
-    if files:
-        return ReleaseInput("\n---\n".join(texts), tuple(files))
-    text = request.POST.get("manifest", "")
-    return ReleaseInput(text, (Source("manifest", content=text.encode()),))
+    return ReleaseInput("\n---\n".join(texts), tuple(files))
 
 
 def read_upload(upload: "UploadedFile[bytes]") -> str:

@@ -144,6 +144,8 @@ def _load_scenario(request: HttpRequest, row: Cluster, faults: FormErrors) -> Ht
     faults.text = request.POST.get("text", "")
     upload = get_only_file(request, "file")
     if upload is not None:
+        if faults.text.strip():
+            raise Invalid("Enter steps or choose a file, not both.")
         if (upload.size or 0) > SCENARIO_BYTES:
             raise Invalid(f"exceeds {SCENARIO_BYTES >> 20} MiB", "file")
         scenario = read_scenario((upload.name or "scenario")[:200], upload.read())

@@ -176,6 +176,8 @@ def _read_submission(request: HttpRequest) -> tuple[str, list[ErrorExcerpt]]:
         return text, [ErrorExcerpt(f"Add one lesson at a time: {error.message}.")]
     if file is None:
         return text, [] if text.strip() else [ErrorExcerpt("Choose a file or enter YAML.")]
+    if text.strip():
+        return text, [ErrorExcerpt("Choose a file or enter YAML, not both.")]
     if (file.size or 0) > MAX_BYTES:
         return "", [ErrorExcerpt(f"{file.name} is too large: the limit is {MAX_BYTES >> 10} KiB.")]
     try:

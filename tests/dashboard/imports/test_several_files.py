@@ -114,3 +114,9 @@ def test_a_field_for_one_file_refuses_two(admin_client, path, field, data):
     response = admin_client.post(path.format(a_cluster().name), {field: [a_file(), a_file()], **data})
     assert response.status_code == 400
     assert "expected one file, but got 2" in response.text.lower()
+
+
+@pytest.mark.parametrize("path", ["/learn/new/", "/c/{}/scenario/"])
+def test_a_form_for_one_document_refuses_a_text_beside_a_file(admin_client, path):
+    response = admin_client.post(path.format(a_cluster().name), {"form": "scenario", "text": "[]", "file": a_file()})
+    assert (response.status_code, "not both" in response.text) == (400, True)

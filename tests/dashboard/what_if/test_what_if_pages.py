@@ -162,3 +162,10 @@ def test_a_release_of_several_files_shows_the_line_of_an_error_and_can_be_edited
         assert operator.post(f"{PAGE}start/", {"kind": "apply", **fields}).status_code == 302
         objects = WhatIfJob.objects.first().question["release"]["objects"]
         assert [manifest["metadata"]["name"] for manifest in objects] == ["one", "two"]
+
+
+def test_a_release_that_is_both_pasted_and_uploaded_is_checked_whole(cluster, operator):
+    fields = {"manifest": json.dumps(deployment("one", 1)), "file": upload_files(two=json.dumps(deployment("two", 1)))}
+    assert operator.post(f"{PAGE}start/", {"kind": "apply", **fields}).status_code == 302
+    objects = WhatIfJob.objects.first().question["release"]["objects"]
+    assert [manifest["metadata"]["name"] for manifest in objects] == ["one", "two"]
