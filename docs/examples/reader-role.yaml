@@ -26,6 +26,7 @@ rules:
 - apiGroups: [apps.kruise.io]
   resources: [uniteddeployments, statefulsets, clonesets, workloadspreads]
   verbs: [get, list, watch]
+- {apiGroups: [policy.kruise.io], resources: [podunavailablebudgets], verbs: [get, list, watch]}
 - apiGroups: [resource.k8s.io]
   resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates, devicetaintrules]
   verbs: [get, list, watch]

@@ -26,6 +26,10 @@ from scheduler.fixes.remedies import build_patch_remedy
 
 def trace_eviction(evidence: Evidence, api: EvictionApi, pod: Pod) -> RootCause | None:
     """Return why the Eviction API refuses this pod now, or None if it does not."""
+    if holding := api.find_holding_budget(pod):
+        text = f"{format_key(holding.key)} has refused the eviction of `{pod.key}`, which kubectl does not retry."
+        advice = "Check how many of its pods must stay available."
+        return RootCause(text, advice, code="budget", subject=holding.key, predicate="has refused an eviction")
     if not api.check(pod):
         return None
     state, budgets = evidence.state, list(api.find_budgets(pod).values())
@@ -111,7 +115,7 @@ def _warn_of_downtime(state: SimulationState, remedy: Remedy, covered: list[Pod]
     down = [key for key, pods in owners.items() if allowed >= pods >= summarize_workload(state, key).ready]
     if not down and required:
         return remedy
-    names = list_some(map(format_key, down), 2) or "the pods that the budget protects"
+    names = list_some(map(format_key, sorted(down)), 2) or "the pods that the budget protects"
     title = f"Accept downtime of {names}, and {uncapitalize(remedy.title)}"
     risk = "An eviction can leave no ready pod, until a replacement has started."
     return replace(remedy, title=title, risk="high", risks=(risk, *remedy.risks))

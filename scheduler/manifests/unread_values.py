@@ -23,6 +23,12 @@ from scheduler.engine.objects.nodes import PREFER_AVOID_PODS
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
 from scheduler.engine.objects.uniteddeployment import PATCH_ANNOTATION
+from scheduler.engine.state.unavailable_budgets import (
+    NO_PROTECTION,
+    PROTECTED_OPERATIONS,
+    RELATED_BUDGET,
+    TOTAL_REPLICAS,
+)
 from scheduler.engine.volumes.claims import SELECTED_NODE
 from scheduler.engine.volumes.csi import MIGRATED_PLUGINS
 from scheduler.engine.workloads.deletion_order import DELETION_COST
@@ -36,6 +42,7 @@ READ_ANNOTATIONS = (
     *OWNER_ANNOTATIONS,
     *(DO_NOT_DISRUPT, SAFE_TO_EVICT, f"{SAFE_TO_EVICT}-local-volumes", SCALE_DOWN_DISABLED, OWNER_KIND, OWNER_NAME),
     *(*SYNC_ANNOTATIONS, INDEX_LABEL),
+    *(*RELATED_BUDGET, NO_PROTECTION, PROTECTED_OPERATIONS, TOTAL_REPLICAS),
 )
 """The annotations whose values Podium reads. Of all others it reads at most the key."""
 

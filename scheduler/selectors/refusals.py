@@ -8,7 +8,7 @@ from scheduler import store
 from scheduler.analysis.stuck_pods import describe_turns, explain_stuck_pods, list_undrainable_pods
 from scheduler.engine.events import read_termination
 from scheduler.engine.formatting import count, join_sentences, list_names
-from scheduler.engine.objects import Pod, PodDisruptionBudget
+from scheduler.engine.objects import KubernetesObject, Pod, PodDisruptionBudget
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.draining import list_blocked_pods
@@ -31,11 +31,16 @@ class Refusal:
     """Pods whose eviction disruption budgets would still refuse."""
 
     pods: tuple[Pod, ...]  # read no sensitive value from them: they are not masked
-    budgets: tuple[PodDisruptionBudget, ...]  # if there are several, each covers all these pods
+    budgets: tuple[KubernetesObject, ...]  # if there are several, each covers all these pods
     others: int  # the number of pods that other budgets keep
     is_drain: bool
     rest: tuple["Refusal", ...] = ()  # those other pods, by budget
     is_final: bool = True  # whether the run has ended, so that no step can make the budgets allow more
+
+    @property
+    def is_retried(self) -> bool:
+        """Whether kubectl tries again, as it does only for a single PodDisruptionBudget."""
+        return len(self.budgets) == 1 and isinstance(self.budgets[0], PodDisruptionBudget)
 
 
 _refusals: LRUCache[tuple[object, ...], tuple[Refusal | None]] = LRUCache(256)
@@ -89,7 +94,7 @@ def _describe_budgets(refusal: Refusal) -> str:
     place = f"`{make_plain(nodes[0])}`" if len(nodes) == 1 else count(len(nodes), "node")
     more = f" Other budgets keep {refusal.others:,} more." if refusal.others else ""
     if refusal.is_drain:
-        predicate = "is **blocked**" if refusal.is_final or refusal.budgets[1:] else "**waits**"
+        predicate = "is **blocked**" if refusal.is_final or not refusal.is_retried else "**waits**"
         lead, kept, effect = f"The drain of {place} {predicate}", pods, f"keeps {pods} there"
     else:
         lead, kept = f"The eviction of {pods} was **refused**", "it" if is_one else "them"
@@ -168,13 +173,18 @@ def _select_new_drains(cluster: Cluster, seq: int, nodes: Iterable[str]) -> list
 def _check_budgets(state: Simulation, pods: list[Pod], *, is_drain: bool) -> Refusal | None:
     """Return those of the pods whose eviction the budgets would refuse, grouped by budget, or else None."""
     api = EvictionApi(state)
-    kept = sorted(filter(api.check, pods), key=lambda pod: (pod.node_name, pod.key))
+    budgets = {pod.key: _list_refusing_budgets(api, pod) for pod in pods}
+    kept = sorted((pod for pod in pods if budgets[pod.key]), key=lambda pod: (pod.node_name, pod.key))
     if not kept:
         return None
     by_budgets = defaultdict[frozenset[object], list[Pod]](list)
     for pod in kept:
-        by_budgets[frozenset(api.find_budgets(pod))].append(pod)
-    first, *rest = (
-        Refusal(tuple(alike), tuple(api.find_budgets(alike[0]).values()), 0, is_drain) for alike in by_budgets.values()
-    )
+        by_budgets[frozenset(map(id, budgets[pod.key]))].append(pod)
+    first, *rest = (Refusal(tuple(alike), budgets[alike[0].key], 0, is_drain) for alike in by_budgets.values())
     return replace(first, others=len(kept) - len(first.pods), rest=tuple(rest))
+
+
+def _list_refusing_budgets(api: EvictionApi, pod: Pod) -> tuple[KubernetesObject, ...]:
+    if budget := api.find_holding_budget(pod):
+        return (budget.stored,)
+    return tuple(api.find_budgets(pod).values()) if api.check(pod) else ()

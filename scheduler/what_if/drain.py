@@ -203,6 +203,8 @@ def _conclude_drains(assessment: Assessment, pods: list[Pod]) -> bool:
         denials = {pod.key: explain_staying(state, pod, is_eviction=True) for pod in waiting}
         assessment.collect(block_eviction(pod, denials[pod.key]) for pod in waiting if denials[pod.key])
         guarded = [pod for pod in waiting if not denials[pod.key]]
+        assessment.collect(_judge_given_up(api, guarded))
+        guarded = [pod for pod in guarded if not api.find_holding_budget(pod)]
         assessment.collect(_judge_deadlock(assessment, api, guarded, list(map(api.check, guarded))))
     if state.node_timers.drains.is_unfinished:
         run.apply([CancelScenario()])
@@ -261,6 +263,21 @@ def _judge_eviction(assessment: Assessment, api: EvictionApi, pod: Pod) -> Itera
                 "allows fewer evictions than simulated."
             )
             yield Caveat.unknown("failing-replacement", text, subject=key)
+
+
+def _judge_given_up(api: EvictionApi, pods: list[Pod]) -> Iterator[Caveat]:
+    """Yield a blocker for each PodUnavailableBudget that has refused an eviction, on each of the pods' nodes."""
+    seen = set[object]()
+    for pod in pods:
+        if (budget := api.find_holding_budget(pod)) is None or (budget.key, pod.node_name) in seen:
+            continue
+        seen.add((budget.key, pod.node_name))
+        counts = api.webhook.count_pods(budget)
+        cause = f"{counts.available} available, {counts.required} required."
+        if counts.allows(1):
+            cause = f"{counts.required} must stay available, and kubectl does not retry. Repeat the drain later."
+        clause = f"Eviction of {pod.key} refused"
+        yield Caveat.blocker("budget", budget.key, clause, f": {cause}", node=pod.node_name)
 
 
 def _judge_deadlock(

@@ -16,7 +16,7 @@ from scheduler.engine.state.listing import NEEDED_KINDS
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
 
-_POLICY_KINDS = ("NodePool", "PodDisruptionBudget", "ResourceQuota", "LimitRange")
+_POLICY_KINDS = ("NodePool", "PodDisruptionBudget", "PodUnavailableBudget", "ResourceQuota", "LimitRange")
 _Counts = Mapping[ObjectKey, WorkloadSummary]
 
 

@@ -203,12 +203,12 @@ class StagePresenter:
     def _explain_refusal(self) -> StageRefusal | None:
         """Return the status of the budget that has refused an eviction, if the board has rows and is at rest, or None.
 
-        It is also None if several budgets cover the pods: the eviction then fails whatever they allow.
+        It is also None unless the refusal is that of a single PodDisruptionBudget.
         """
         if not self.has_rows or not self._is_at_rest or self._is_running:
             return None
         refusal = find_refusal(self.cluster, self.seq)
-        if refusal is None or len(refusal.budgets) > 1:
+        if refusal is None or not refusal.is_retried:
             return None
         refused = read_refused_evictions(self.cluster)
         follows_last_step = refused is not None and refused.first_seq == self.seq

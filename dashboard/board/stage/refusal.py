@@ -22,9 +22,10 @@ _NAME_LETTERS = 16  # so many fit the column on a laptop
 def present_refusal(state: Simulation, refusal: Refusal) -> StageRefusal:
     """Return the status of the budget that refused an eviction, and the pods that it covers.
 
-    The refusal must be that of exactly one budget.
+    The refusal must be that of exactly one PodDisruptionBudget.
     """
     (budget,) = refusal.budgets
+    assert isinstance(budget, PodDisruptionBudget)
     index = PodIndex(state)
     status, refused = get_current_status(state, budget, index), {pod.key for pod in refusal.pods}
     covered = sorted(index.select(budget), key=lambda pod: (pod.key not in refused, is_ready(state, pod), pod.key))

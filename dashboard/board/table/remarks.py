@@ -133,8 +133,8 @@ def describe_details(line: WorkloadLine) -> str:
 def explain_refusals(state: Simulation, refusal: Refusal) -> dict[ObjectKey, str]:
     """Return, for each workload or bare pod, sentences on which budgets refuse to evict its pods."""
     sentences = defaultdict[ObjectKey, list[str]](list)
-    effect = ", which blocks the drain" if refusal.is_final else ", so the drain waits"
     for one in (refusal, *refusal.rest):
+        effect = ", which blocks the drain" if refusal.is_final or not one.is_retried else ", so the drain waits"
         budgets = list_names(make_plain(budget.name) for budget in one.budgets)
         owners = Counter(find_top_owner(state, get_key("Pod", pod)) for pod in one.pods)
         for owner, pods in owners.items():

@@ -53,7 +53,7 @@ def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[PodDele
     Raises Denied at the first that an admission policy protects.
     """
     for pod in pods:
-        check_deletion(state, ("Pod", owner[1], pod.name))
+        check_deletion(state, ("Pod", owner[1], pod.name), asks_budgets=False)
         if f"{owner[1]}/{pod.name}" in state.pods:  # another of them may have owned it
             delete_gracefully(state, ("Pod", owner[1], pod.name), cause=pod.why, by=f"{owner[0]}/{owner[2]}")
 

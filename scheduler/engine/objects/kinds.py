@@ -209,6 +209,10 @@ TABLE = (
         "WorkloadSpread", _KRUISE, "workloadspreads", **_CRD, is_supplementary=True,
         pod_annotation="apps.kruise.io/matched-workloadspread",
     ),
+    Kind(
+        "PodUnavailableBudget", "policy.kruise.io", "podunavailablebudgets", short="pub", **_CRD, is_supplementary=True,
+        is_named_by_pods=True,
+    ),
     _build_kind(
         HorizontalPodAutoscaler, "autoscaling", "horizontalpodautoscalers", "hpa", versions=("v2",),
         is_supplementary=True,

@@ -137,7 +137,7 @@ def list_unblocked_drains(state: SimulationState) -> list[str]:
 
 
 def _would_change(state: SimulationState, api: EvictionApi, pod: Pod) -> bool:
-    return not api.check(pod) or api.has_several_budgets(pod) or find_successor(state, pod) is not None
+    return not api.check(pod) or api.is_refusal_final(pod) or find_successor(state, pod) is not None
 
 
 def try_evictions(
@@ -150,19 +150,20 @@ def try_evictions(
 ) -> None:
     """Evict the pods as far as the disruption budgets allow, and leave the others to later retries.
 
-    Like kubectl, this gives up on a pod that a policy protects or that has several budgets. It has given up on
-    `failed_uids` before.
+    Like kubectl, this gives up on a pod that a policy or a PodUnavailableBudget protects, or that has several budgets.
+    It has given up on `failed_uids` before.
     """
     switch_primaries(state, pods)
     api, leaving, blocked, failed = EvictionApi(state), [], dict[str, list[str]](), set(failed_uids)
     for pod in (state.pods[pod.key] for pod in pods):  # with their new roles
-        if explain_staying(state, pod, is_eviction=not ignore_budgets):
+        denial = explain_staying(state, pod, is_eviction=not ignore_budgets)
+        if denial or (ignore_budgets and api.webhook.admit(pod, "DELETE")):
             failed.add(uid_of(pod))
         if uid_of(pod) not in failed and (ignore_budgets or not api.evict(pod)):
             leaving.append(pod)
             continue
         blocked.setdefault(pod.node_name, []).append(uid_of(pod))
-        if api.has_several_budgets(pod):
+        if api.is_refusal_final(pod):
             failed.add(uid_of(pod))
     evict_pods(state, leaving, grace_seconds)
     api.save()

@@ -14,7 +14,15 @@ from msgspec.structs import replace
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.objects.described import has_unknown_owner, is_unmanaged
-from scheduler.engine.objects.pods import COPIED, LEFT_TO_CONTROLLER, is_daemon, is_node_bound, is_static, is_stopping
+from scheduler.engine.objects.pods import (
+    COPIED,
+    LEFT_TO_CONTROLLER,
+    is_daemon,
+    is_node_bound,
+    is_static,
+    is_stopping,
+    uid_of,
+)
 from scheduler.engine.state.disruption import (
     KIND,
     get_current_status,
@@ -26,7 +34,9 @@ from scheduler.engine.state.garbage import has_deleted_controller
 from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.objects import has_active_controller, has_simulated_controller
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.unavailable_budgets import UnavailableBudget, UnavailableBudgets
 
 Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
 BARE = "not managed by a controller, so it will not be recreated"
@@ -100,9 +110,10 @@ def plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
 
 
 class EvictionApi:
-    """A simulated Eviction API, which checks a series of evictions against the PodDisruptionBudgets.
+    """A simulated Eviction API, which checks a series of evictions against the disruption budgets.
 
-    `statuses` holds the updated budget statuses, which `save()` writes to the cluster.
+    `webhook` has OpenKruise's budgets, which are asked first. `statuses` holds the updated statuses of the
+    PodDisruptionBudgets, which `save()` writes to the cluster.
     """
 
     def __init__(self, state: SimulationState) -> None:
@@ -110,6 +121,7 @@ class EvictionApi:
         self._budgets = list_budgets(state)
         self._numbers = dict(zip(state.cluster.objects.get(KIND, ()), count()))
         self.statuses: dict[int, PodDisruptionBudgetStatus] = {}
+        self.webhook = UnavailableBudgets(state)
 
     def find_budgets(self, pod: Pod) -> dict[int, PodDisruptionBudget]:
         """Return the budgets that cover the pod, by their key in `statuses`."""
@@ -120,6 +132,22 @@ class EvictionApi:
         """Return whether a refusal would have the status 500, instead of 429."""
         return len(self.find_budgets(pod)) > 1
 
+    def is_refusal_final(self, pod: Pod) -> bool:
+        """Return whether kubectl would give up on a refusal, since its status is not 429."""
+        return self.has_several_budgets(pod) or self.webhook.find_refusing(pod, "EVICT") is not None
+
+    def find_holding_budget(self, pod: Pod) -> UnavailableBudget | None:
+        """Return the PodUnavailableBudget that refuses the pod's eviction, or has made a drain give up on it."""
+        state, webhook = self._state, self.webhook
+        drain = state.node_timers.drains.blocked.get(pod.node_name)
+        refusing = webhook.find_refusing(pod, "EVICT")
+        if refusing or drain is None or uid_of(pod) not in drain.failed_uids or self.has_several_budgets(pod):
+            return refusing
+        budget = webhook.find_protecting(pod, "EVICT") or webhook.find_protecting(pod, "DELETE")
+        if budget is None or any(explain_staying(state, pod, is_eviction=way) for way in (True, False)):
+            return None
+        return budget if budget.is_readable else None
+
     def get_status(self, index: int) -> PodDisruptionBudgetStatus:
         if index not in self.statuses:
             self.statuses[index] = get_current_status(self._state, self._budgets[index])
@@ -127,8 +155,10 @@ class EvictionApi:
 
     def check(self, pod: Pod) -> str:
         """Return why the eviction would be refused, or "". It does not count against any budget."""
+        if budget := self.webhook.find_refusing(pod, "EVICT"):
+            return budget.refusal
         before = {index: self.get_status(index) for index in self.find_budgets(pod)}
-        reason = self.evict(pod)
+        reason = self._spend_disruption(pod)
         self.statuses |= before
         return reason
 
@@ -138,7 +168,10 @@ class EvictionApi:
         return is_known and budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow"
 
     def evict(self, pod: Pod) -> str:
-        """Return why the eviction is refused, or "" after counting it against the pod's budget."""
+        """Return why the eviction is refused, or "" after counting it against the pod's budgets."""
+        return self.webhook.admit(pod, "EVICT") or self._spend_disruption(pod)
+
+    def _spend_disruption(self, pod: Pod) -> str:
         exempts_unready = not self._state.settings.behavior.is_classic
         is_idle = pod.is_terminating or (pod.status and pod.status.phase == "Pending")
         if pod.is_finished or is_stopping(pod) or (exempts_unready and is_idle):

@@ -22,6 +22,7 @@ from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.policy_rulings import Ruling, has_policies, rule_on_request
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.unavailable_budgets import UnavailableBudgets
 from scheduler.engine.state.write_requests import (
     build_copy_creation,
     build_creation,
@@ -181,10 +182,13 @@ def check_patch(state: SimulationState, key: ObjectKey, patch: Manifest) -> None
         check_update(state, key[0], merge_patch(build_stored_manifest(state, key), patch), is_partial=True)
 
 
-def check_deletion(state: SimulationState, key: ObjectKey) -> None:
-    """Raise Denied if an admission policy denies the deletion of the object, if that exists."""
+def check_deletion(state: SimulationState, key: ObjectKey, *, asks_budgets: bool = True) -> None:
+    """Raise Denied if an admission policy or a PodUnavailableBudget denies the deletion of an existing object."""
     if has_policies(state) and state.cluster.get(*key) is not None:
         _check_request(state, build_deletion(state, key))
+    pod = state.cluster.get(*key) if asks_budgets else None
+    if isinstance(pod, Pod) and (budget := UnavailableBudgets(state).find_refusing(pod, "DELETE")):
+        raise Denied(build_deletion(state, key), budget.refusal)
 
 
 def explain_staying(state: SimulationState, pod: Pod, *, is_eviction: bool) -> str:

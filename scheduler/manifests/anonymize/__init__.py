@@ -12,6 +12,7 @@ from scheduler.engine.objects import KINDS
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import STORED_KINDS, select_kinds
 from scheduler.engine.settings import Settings
+from scheduler.engine.state import unavailable_budgets
 from scheduler.manifests.anonymize.names import Names, sort_of
 from scheduler.manifests.anonymize.node_groups import EVENTS_DROPPED, anonymise_autoscaling, match_node_groups
 from scheduler.manifests.anonymize.objects import Anonymiser
@@ -25,6 +26,7 @@ NOTE = (
 UNREAD = "no algorithm reads it, so anonymising leaves it out"
 WITHHELD = "left out as invalid; the reason could hold names"
 ANONYMOUS_OMISSION = build_omission("anonymised", "Part of the original input is not simulated.")
+_READ = frozenset({*KINDS, unavailable_budgets.KIND})
 _DROPPED = ("Event", "PodMetrics", *select_kinds(lambda kind: kind.is_for_admission))
 _NAMING_ARGUMENTS = re.compile(rb'"(key|topologyKey)":|"ignoredResource\w+":\["|"name":"[^"]*/')
 
@@ -38,7 +40,7 @@ def anonymise_objects(reader: Reader, names: Names | None = None) -> Names:
     reader.coverage = anonymise_coverage(reader.coverage, {key[0] for key in reader.entries})
     groups, has_events = match_node_groups(reader)
     reader.coverage = reader.coverage.add_notices([EVENTS_DROPPED] if has_events else [])
-    for key in [key for key in reader.entries if key[0] not in KINDS or key[0] in _DROPPED]:
+    for key in [key for key in reader.entries if key[0] not in _READ or key[0] in _DROPPED]:
         reader.leave_out(key, UNREAD)
     names = names or Names(())
     names.learn(reader.entries)
@@ -73,7 +75,7 @@ def anonymise_coverage(coverage: Coverage, kinds: Collection[str]) -> Coverage:
         for kind in STORED_KINDS
         if (status := coverage.lists.get(kind.resource)) and not (kind.name in _DROPPED and status == "read")
     }
-    drops_kinds = any(kind.is_supplementary and kind.name not in KINDS and kind.name in kinds for kind in STORED_KINDS)
+    drops_kinds = any(kind.is_supplementary and kind.name not in _READ and kind.name in kinds for kind in STORED_KINDS)
     lacks_objects = drops_kinds or any(notice.is_omission for notice in coverage.notices)
     read_at = coverage.read_at if parse_time(coverage.read_at) else ""
     return Coverage(lists, (ANONYMOUS_OMISSION,) if lacks_objects else (), read_at=read_at)

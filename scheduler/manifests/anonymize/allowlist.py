@@ -23,6 +23,7 @@ from scheduler.engine.objects.pool_labels import POOL_LABELS
 from scheduler.engine.objects.providers import COMPUTE_TYPE, PROVIDERS, ZONE_LABELS
 from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
+from scheduler.engine.state.unavailable_budgets import RELATED_BUDGET, TOTAL_REPLICAS, UNAVAILABLE_PREFIX
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
@@ -58,7 +59,7 @@ PARTS = DISKS | _words("""
     onPodConditions onExitCodes lastState terminated metrics resource target securityContext capabilities seccompProfile
     appArmorProfile windowsOptions os nfs cephfs fc flexVolume
     schedulingGroup workloadRef schedulingPolicy podGroups policy basic gang schedulingConstraints inPlaceUpdateStrategy
-    persistentVolumeClaimRetentionPolicy
+    persistentVolumeClaimRetentionPolicy ignoredPodSelector
 """)
 """Fields that hold nested objects, or lists of them, which are anonymised recursively."""
 
@@ -83,6 +84,7 @@ PLAIN = _words("""
     whenDeleted whenScaled persistentVolumeReclaimPolicy ready started signal
     disablePVCReuse enablePVCReuse updatedAvailableReplicas
     ttlSecondsAfterFinished maxFailedIndexes completedIndexes failedIndexes
+    protectTotalReplicas unavailableAllowed currentAvailable desiredAvailable totalReplicas
 """)
 """Fields that are copied unchanged, because they hold numbers, timestamps or Kubernetes enum values."""
 
@@ -152,6 +154,7 @@ REASONS = _words("""
     LaunchFailed NodeNotFound NodeNotReady StartupTaintsExist KnownEphemeralTaintsExist ResourceNotRegistered
     RegistrationFailed AwaitingReconciliation
 """)
+OPERATIONS = _words("EVICT DELETE UPDATE RESIZE")
 SECURITY_WORDS = {
     "capabilities": frozenset({*DEFAULT_CAPABILITIES, *_words("ALL NET_ADMIN NET_RAW SYS_ADMIN SYS_PTRACE IPC_LOCK")}),
     "os": _words("linux windows"),
@@ -226,6 +229,7 @@ They are listed individually, not by domain, because a key such as node-role.kub
 
 KEY_PREFIXES = (
     *(f"{domain}/" for domain in (*RESTRICTED_DOMAINS, "readiness.k8s.io")),
+    UNAVAILABLE_PREFIX,
     *(f"{role}-taint.cluster-autoscaler.kubernetes.io/" for role in ("startup", "status", "ignore")),
     *OTHER_PROVIDERS,
     *(prefix for provider in PROVIDERS if provider.makes_nodes for prefix in provider.label_prefixes),
@@ -235,10 +239,11 @@ KEY_SUFFIXES = ("not-ready", "uninitialized", "pool")
 
 NUMBER_ANNOTATIONS = frozenset(
     {DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION, REVISION, DELETION_COST, EXIT_CODE_ANNOTATION, INDEX_LABEL}
-)
+) | {TOTAL_REPLICAS}
 NAME_ANNOTATIONS = {
     **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *IS_DEFAULT), "value"),
     **dict.fromkeys((DO_NOT_DISRUPT, SAFE_TO_EVICT, SCALE_DOWN_DISABLED), "value"),
+    **dict.fromkeys(RELATED_BUDGET, "podunavailablebudget"),
     claims.SELECTED_NODE: "node",
     OWNER_KIND: "ownerkind",
     OWNER_NAME: "machineset",

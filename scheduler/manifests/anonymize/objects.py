@@ -9,10 +9,12 @@ from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import SAF
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import DO_NOT_DISRUPT
 from scheduler.engine.clock import duration_us
 from scheduler.engine.objects import Node, decode, kind_of
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.objects.nodes import PREFER_AVOID_PODS, parse_avoided_controllers
 from scheduler.engine.objects.pods import DELETION_CAUSE
 from scheduler.engine.objects.providers import PROVIDER_ANNOTATION, identify_host, identify_provider
+from scheduler.engine.state.unavailable_budgets import NO_PROTECTION, PROTECTED_OPERATIONS, RELATED_BUDGET, TRUE_WORDS
 from scheduler.engine.values.endings import DURATION_ANNOTATION
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
 from scheduler.manifests.anonymize import allowlist as kept
@@ -41,6 +43,10 @@ def _is_number(annotation: str, text: str) -> bool:
     if annotation in (DURATION_ANNOTATION, DO_NOT_DISRUPT):
         return duration_us(text) is not None
     return annotation in kept.NUMBER_ANNOTATIONS and bool(INTEGER.fullmatch(text))
+
+
+def _keep_operation(name: str) -> str:
+    return name if name in kept.OPERATIONS else "OTHER"
 
 
 class Anonymiser:
@@ -101,7 +107,7 @@ class Anonymiser:
             return {names.name(kept.REFERENCES[field], name): one for name, one in value.items()}
         if field == "annotations":
             return self._annotations(value) or None
-        if field in ("ownerReferences", "scaleTargetRef"):
+        if field in ("ownerReferences", "scaleTargetRef", "targetRef"):
             return self._owner(value)
         if field == "conditions" and str(value.get("type")) not in kept.CONDITIONS:
             return None
@@ -115,6 +121,8 @@ class Anonymiser:
             return names.resource(text)
         if called in kept.SECURITY_WORDS:
             return text if text in kept.SECURITY_WORDS[called] else names.name("value", text)
+        if field == "protectOperations":
+            return _keep_operation(text)
         if field in kept.KEYS:
             return names.key(text)
         if field == "values" and part.get("scopeName") == "PriorityClass":
@@ -136,12 +144,18 @@ class Anonymiser:
         for key, value in given.items():
             if _is_number(key, str(value)) or (key, value) in SOURCE_ANNOTATION.items():
                 made[key] = value
+            elif key in RELATED_BUDGET and value in ("", REDACTED_VALUE):
+                continue
             elif key in kept.NAME_ANNOTATIONS:
                 made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
             elif key == f"{SAFE_TO_EVICT}-local-volumes":
                 made[key] = ",".join(self.names.name("volume", name.strip()) for name in str(value).split(","))
             elif key == DELETION_CAUSE:  # without it, the pod would never stop
                 made[key] = value if value in ("preempted", "evicted") else ""
+            elif key in (NO_PROTECTION, REDUCED_ANNOTATION):
+                made[key] = str(value in TRUE_WORDS).lower()
+            elif key == PROTECTED_OPERATIONS:
+                made[key] = ",".join(map(_keep_operation, filter(None, str(value).split(","))))
             elif key == PREFER_AVOID_PODS:
                 made[key] = self._rewrite_avoided(str(value))
             elif key == MIGRATED_PLUGINS:

@@ -342,7 +342,7 @@ def evict_pod(
     check: _Check | None = None,
     is_drain: bool = False,
 ) -> Written:
-    """Raises `BudgetExhausted`, or `Refused` if several budgets cover the pod. The board tells of both."""
+    """Raises `BudgetExhausted`, `Refused` for several budgets, or `Rejected`. The board tells of budgets."""
     refused: list[RefusedEvictions] = []
 
     def decide(state: Simulation) -> _Decision:
@@ -352,8 +352,12 @@ def evict_pod(
         chosen = _choose_policy(state, key, manifest, policy)
         if denial := explain_staying(state, pod, is_eviction=True):
             raise Rejected(denial)
+        pods = ((pod.key, uid_of(pod), state.seq),)
+        if budget := api.webhook.find_refusing(pod, "EVICT"):
+            refused.append(RefusedEvictions(requester.session, is_drain, pods, (budget.name,)))
+            raise Rejected(budget.refusal)
         if reason := api.evict(pod):
-            pods, budgets = ((pod.key, uid_of(pod), state.seq),), api.find_budgets(pod).values()
+            budgets = api.find_budgets(pod).values()
             refused.append(RefusedEvictions(requester.session, is_drain, pods, tuple(one.name for one in budgets)))
             raise Refused(reason) if api.has_several_budgets(pod) else BudgetExhausted(reason)
 
@@ -365,7 +369,7 @@ def evict_pod(
 
     try:
         return _commit(requester, decide)
-    except Refused:
+    except (Refused, Rejected):
         if refused and not requester.is_dry_run:
             record_refused_eviction(requester.cluster_id, refused[0])
         raise
