@@ -80,11 +80,10 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "deletion-refused": ({_BLOCKER}, "Admission refuses a deletion."),
         "dry-run": (set(Level), "The server's dry run refused an object, or left something open."),
         "feature-gate": (
-            {_BLOCKER, _UNCHECKED},
-            "`Gt` and `Lt` tolerations need a feature gate that is absent or may be off.",
+            {_BLOCKER, _UNKNOWN},
+            "A field needs a feature gate that is absent or may be off.",
         ),
         "missing-namespace": ({_BLOCKER, _UNKNOWN, _ASSUMED}, "A namespace is in neither the input nor the release."),
-        "mutating-policies": ({_UNCHECKED}, "Admission policies may change replacement pods."),
         "namespaces": ({_UNCHECKED}, "The input does not list namespaces."),
         "new-webhook": ({_UNKNOWN}, "Pods start only if they are created before the release's webhook."),
         "node-status": ({_UNCHECKED}, "A release resizes an existing Node, but applying it ignores its status."),
@@ -167,7 +166,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
     },
     "Operators": {
         "blue-green": ({_ASSUMED}, "Old pods stay until all new ones run."),
-        "gitops": ({_UNKNOWN}, "A GitOps resource deploys manifests that Podium does not have."),
+        "gitops": ({_UNKNOWN}, "A GitOps resource or its source changes manifests that Podium does not have."),
         "invalid-template": ({_UNKNOWN}, "Podium cannot build a custom resource's pods."),
         "operator-keeps-pods": ({_ASSUMED}, "Running pods stay, and only later ones get the change."),
         "operator-pods": ({_ASSUMED}, "An operator replaces a deleted pod with a copy."),
@@ -206,15 +205,14 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
     "Adding nodes": {
         "autoscaler-error": ({_UNKNOWN}, "The simulation of an autoscaler failed on this input."),
         "autoscaler-flag": (
-            {_UNKNOWN},
-            "A relevant flag of cluster-autoscaler is not simulated, or comes from a variable.",
+            {_UNKNOWN, _ASSUMED},
+            "A flag of an autoscaler is not simulated, comes from a variable, or was redacted.",
         ),
-        "autoscaler-flags": ({_UNCHECKED}, "cluster-autoscaler's flags are hidden in the input."),
         "autoscaler-inactive": ({_UNKNOWN}, "A pod has long been Pending, although an autoscaler should add its node."),
         "autoscaler-runs": ({_ASSUMED}, "An autoscaler runs, although the input has none of its pods."),
         "cheapest-type": ({_ASSUMED}, "Each new node is Karpenter's cheapest candidate."),
         "cloud-capacity": ({_ASSUMED, _UNCHECKED}, "The cloud is assumed to supply the new nodes."),
-        "drift": ({_UNCHECKED}, "The replacement of a changed NodePool's nodes is not simulated."),
+        "drift": ({_UNKNOWN}, "A change makes Karpenter replace nodes with pods, which is not simulated."),
         "empty-nodes-removed": (
             {_ASSUMED},
             "An autoscaler removes the named nodes once they have been empty for a while.",
@@ -245,6 +243,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "no-total-limit": ({_ASSUMED}, "cluster-autoscaler has its default flags, and no total limit."),
         "node-copies": ({_ASSUMED}, "New nodes are copies of existing ones, and always start."),
         "observed-types": ({_ASSUMED}, "New nodes have the instance types of today's nodes."),
+        "old-status": ({_UNKNOWN}, "A node group's sizes come from an old status of cluster-autoscaler."),
         "pool-deleted": ({_UNKNOWN}, "Karpenter deletes a deleted NodePool's nodes, which is not simulated."),
         "pool-growth": ({_UNKNOWN}, "A NodePool might not get the simulated nodes."),
         "pool-may-autoscale": (
@@ -270,7 +269,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "consolidation": ({_ASSUMED}, "Karpenter consolidates until it finds nothing more, without drift or expiry."),
         "consolidation-delay": ({_ASSUMED}, "`consolidateAfter` only delays a removal."),
         "drained-by-hand": ({_ASSUMED}, "Nodes without an autoscaler are drained by hand."),
-        "group-minimum": ({_UNCHECKED}, "A node group's minimum size is unknown."),
+        "group-minimum": ({_UNKNOWN, _UNCHECKED}, "A node group's minimum size is unknown."),
         "no-headroom": ({_ASSUMED}, "The result leaves no room for rollouts or outages."),
         "no-node-claims": ({_ASSUMED}, "Each node of a NodePool has a NodeClaim, and is initialized."),
         "no-prices": (
@@ -278,7 +277,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
             "Without prices, nodes are ranked by size, and cheaper replacements are not tried.",
         ),
         "scale-down-rules": ({_ASSUMED}, "cluster-autoscaler's rules apply, without its waiting times."),
-        "simulation-limit": ({_UNCHECKED}, "The simulation of Karpenter's removals stopped at its limit."),
+        "simulation-limit": ({_UNKNOWN}, "The simulation of Karpenter's removals stopped at its limit."),
     },
     "Edits and comparisons": {
         "compared-as-is": ({_ASSUMED}, "Two states are compared without simulating anything."),

@@ -102,6 +102,10 @@ class Behavior(msgspec.Struct, frozen=True):
     replaces_unready_stateful_pods: bool = False
     has_mutating_policies: bool = False
     ended_nominations_wake: bool = False  # #129058
+    accepts_env_files: bool = False
+    accepts_image_volumes: bool = False
+    accepts_certificate_volumes: bool = False
+    may_recreate_stateful_sets: bool = False
 
     @property
     def minor_version(self) -> str:
@@ -148,6 +152,8 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "measures_nodes_by_devices": True,
         "dynamic_resources_weight": 2,
         "has_toleration_comparisons": True,
+        "accepts_env_files": True,
+        "accepts_image_volumes": True,
         "requires_complete_device_pools": True,
         "allocations_keep_tolerations": True,
         "counters_per_slice": False,
@@ -196,6 +202,8 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "defaults_pod_resources_last": True,
         "stateful_set_max_unavailable": True,
         "replaces_unready_stateful_pods": True,
+        "accepts_certificate_volumes": True,
+        "may_recreate_stateful_sets": True,
     },
     (37, 1): {"taint_rule_needs_selector": True},
 }

@@ -5,11 +5,16 @@ Their other fields hold certificates, URLs with credentials, and the names of Se
 
 from __future__ import annotations
 
+import base64
+import warnings
+
+from scheduler.engine.admission.mutations import WRITES_ANNOTATION, list_written_paths
 from scheduler.engine.objects import get_kind, kind_of
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.admission_policies import EXPIRY_ANNOTATION
+from scheduler.engine.objects.base import Manifest, get_nested, read_field
 from scheduler.manifests.custom_resources import Selection, select_fields
 
-_KEPT_ANNOTATIONS = ("helm.sh/", "meta.helm.sh/")
+_KEPT_ANNOTATIONS = ("helm.sh/", "meta.helm.sh/", EXPIRY_ANNOTATION, WRITES_ANNOTATION)
 _EXPRESSION: Selection = dict.fromkeys(("name", "expression", "message"))
 _FIELDS: Selection = {
     "webhooks": {
@@ -32,7 +37,29 @@ def reduce_admission_object(manifest: Manifest) -> Manifest:
         return manifest
     metadata = dict(read_field(manifest.get("metadata"), dict, {}))
     annotations = read_field(metadata.pop("annotations", None), dict[str, object], {})
-    if kept := {key: text for key, text in annotations.items() if key.startswith(_KEPT_ANNOTATIONS)}:
+    kept = {key: text for key, text in annotations.items() if key.startswith(_KEPT_ANNOTATIONS)}
+    if paths := list_written_paths(manifest.get("spec")):
+        kept[WRITES_ANNOTATION] = " ".join(paths)
+    webhooks = read_field(manifest.get("webhooks"), list[Manifest], [])
+    if bundles := [
+        (one.get("name"), text) for one in webhooks if (text := get_nested(one, "clientConfig").get("caBundle"))
+    ]:
+        kept.pop(EXPIRY_ANNOTATION, None)
+        if ends := [f"{name}={end}" for name, text in bundles if (end := _read_expiry(str(text)))]:
+            kept[EXPIRY_ANNOTATION] = " ".join(ends)
+    if kept:
         metadata["annotations"] = kept
     identity = {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": metadata}
     return identity | (select_fields(manifest, _FIELDS) or {})
+
+
+def _read_expiry(bundle: str) -> str:
+    """Return when the last certificate of a `caBundle` expires, or "" if it cannot be read."""
+    from cryptography import x509  # slow to import
+
+    try:
+        with warnings.catch_warnings(action="ignore"):  # about certificates that Go accepts
+            certificates = x509.load_pem_x509_certificates(base64.b64decode(bundle))
+            return max(found.not_valid_after_utc for found in certificates).strftime("%Y-%m-%dT%H:%M:%SZ")
+    except (ValueError, x509.InvalidVersion):
+        return ""

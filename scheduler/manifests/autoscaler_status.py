@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import strip_controls
 from scheduler.engine.objects.base import Manifest, Value, read_field
@@ -20,6 +21,10 @@ NAME = "cluster-autoscaler-status"
 SOURCE = f"ConfigMap {NAME}"
 FAILED = "a scale-up failed"
 _MAX_FAILURE = 300
+_MAX_AGE_US = 15 * 60 * SECOND_US  # a running autoscaler writes it every 10 seconds
+_LAST_UPDATED = "cluster-autoscaler.kubernetes.io/last-updated"
+_TIME_FIELD = re.compile(r"^(?:time:| *Cluster-autoscaler status at) ['\"]?(.{1,80})", re.MULTILINE)
+_GO_TIME = re.compile(r"([0-9-]{10})[ T]([0-9:]{8})(?:\.[0-9]+)? ?(?:Z|([+-][0-9]{2}):?([0-9]{2}))")
 _TEXT_FIELD = re.compile(r"^ *(Name|Health|ScaleUp): +(\S+)(.*)", re.MULTILINE)
 _TEXT_NUMBER = re.compile(r"\b(cloudProviderTarget|minSize|maxSize)=([0-9]{1,9})\b")
 
@@ -52,8 +57,11 @@ def is_autoscaler_status(config_map: Any) -> bool:
     return isinstance(config_map, dict) and read_field(config_map.get("metadata"), Manifest, {}).get("name") == NAME
 
 
-def read_autoscaler_status(config_map: Manifest) -> tuple[NodeGroupSize, ...]:
-    """Return the node groups, from YAML or from the text that was written before version 1.30. Raises `Invalid`."""
+def read_autoscaler_status(config_map: Manifest, now_us: int | None = None) -> tuple[NodeGroupSize, ...]:
+    """Return the node groups, from YAML or from the text that was written before version 1.30. Raises `Invalid`.
+
+    `now_us` is the time of the input, by which the status may be old.
+    """
     text = read_field(config_map.get("data"), dict[str, str], {}).get("status", "")
     if len(text) > MIB:
         raise Invalid("is larger than a ConfigMap can be")
@@ -64,7 +72,19 @@ def read_autoscaler_status(config_map: Manifest) -> tuple[NodeGroupSize, ...]:
         raise Invalid("has an unknown format") from None
     if not 0 < len(groups) <= MAX_NODE_GROUPS:
         raise Invalid(f"lists {len(groups):,} node groups, expected 1 to {MAX_NODE_GROUPS:,}")
-    return tuple(map(_convert_group, groups))
+    written_us = _read_time_us(config_map, text)
+    since = to_rfc3339(written_us) if written_us and now_us and now_us - written_us > _MAX_AGE_US else ""
+    return tuple(msgspec.structs.replace(_convert_group(group), stale_since=since) for group in groups)
+
+
+def _read_time_us(config_map: Manifest, text: str) -> int | None:
+    """Return when the status was written, by its text or else by its annotation."""
+    annotations = read_field(read_field(config_map.get("metadata"), Manifest, {}).get("annotations"), Manifest, {})
+    for stated in (*_TIME_FIELD.findall(text)[:1], str(annotations.get(_LAST_UPDATED))):
+        if found := _GO_TIME.match(stated):
+            day, time, hours, minutes = found.groups("00")
+            return parse_time(f"{day}T{time}{hours}:{minutes}" if found[3] else f"{day}T{time}Z")
+    return None
 
 
 def _parse_yaml(text: str) -> Any:

@@ -10,7 +10,7 @@ from typing import Any, TypeAlias
 import msgspec
 from django.core.exceptions import ImproperlyConfigured
 
-from scheduler.engine.objects import copy_without_nulls, kind_of
+from scheduler.engine.objects import copy_without_nulls, kind_of, merge_patch
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.kinds import SENSITIVE_SPEC_ANNOTATION, SPEC_DIGESTS_ANNOTATION
@@ -73,6 +73,14 @@ _POD_PARTS: dict[str, Selection] = {
     **dict.fromkeys(("roles", "node.roles", "zones", "matchLabelKeys"), True),
     "advanced": dict.fromkeys(("nodeAffinity", "podAffinity", "podAntiAffinity"), True),
     "requiredDuringSchedulingIgnoredDuringExecution": True,
+}
+_INPUT: Selection = dict.fromkeys(("kind", "name", "namespace"))
+_GITOPS_INPUTS: Selection = {
+    "spec": {
+        **dict.fromkeys(("sourceRef", "chartRef", "valuesFrom"), _INPUT),
+        "chart": {"spec": {"sourceRef": _INPUT}},
+        "postBuild": {"substituteFrom": _INPUT},
+    }
 }
 _HELM_ANNOTATIONS = ("meta.helm.sh/release-name", "meta.helm.sh/release-namespace", "helm.sh/resource-policy")
 _PROCESS_KEY = secrets.token_bytes()  # for a program that uses the readers without Django's settings
@@ -144,6 +152,7 @@ def reduce_custom_resource(manifest: Manifest, *, keeps_templates: bool = False)
         marks[SENSITIVE_SPEC_ANNOTATION] = "true"
     if get_render_command(manifest):  # these show whether an upgrade removes it
         marks |= {name: given[name] for name in _HELM_ANNOTATIONS if isinstance(given.get(name), str)}
+        reduced = merge_patch(reduced, select_fields(manifest, _GITOPS_INPUTS) or {})
     return reduced | {"metadata": metadata | {"annotations": read_field(metadata.get("annotations"), dict, {}) | marks}}
 
 

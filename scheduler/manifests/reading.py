@@ -171,6 +171,7 @@ class Reader:
         self.helm_outputs: list[HelmOutput] = []
         self.message_texts: dict[str, bytes] = {}  # the first short files that may hold messages of the scheduler
         self._read_files: list[str] = []
+        self._autoscaler_statuses: list[Manifest] = []
         self._internal_files: set[str] = set()
         self.restart_policy_errors = InputProblems(limits.faults)  # of the policies that were dropped
 
@@ -181,6 +182,7 @@ class Reader:
             self.report.files.append(source.name)
             self._read_source(source)
         self._add_described()
+        self._date_autoscaler_statuses()
         if self.entries:  # otherwise there is nothing to mistake for the whole input
             for place in self.report.stopped_at:
                 self.warnings.add(_STOPPED, place, "unread-text")
@@ -582,9 +584,18 @@ class Reader:
                 self.warnings.add(f"OpenShift's {path} is not simulated.", place, "unread-setting", is_omission=True)
         return bool(found)
 
+    def _date_autoscaler_statuses(self) -> None:
+        """Mark the groups of a status that is older than the objects, whose time is known once all files are read."""
+        while self._autoscaler_statuses:
+            now_us = max((entry.newest_us or 0 for entry in self.entries.values()), default=0)
+            dated = {group.name: group for group in read_autoscaler_status(self._autoscaler_statuses.pop(0), now_us)}
+            groups = (dated.get(group.name, group) if group.source else group for group in self.autoscaling.node_groups)
+            self.autoscaling = msgspec.structs.replace(self.autoscaling, node_groups=tuple(groups))
+
     def _take_autoscaler_status(self, item: Item) -> None:
         try:
             self.add_node_groups(read_autoscaler_status(item.value))
+            self._autoscaler_statuses.append(item.value)
         except Invalid as error:
             message = f"The status of cluster-autoscaler {error}, and is not used."
             self.warnings.add(message, f"{item.file}:{item.line('')}", "autoscaler-status")

@@ -8,12 +8,14 @@ import msgspec
 from django.conf import settings
 from django.utils.crypto import salted_hmac
 
+from scheduler.engine.autoscalers.presence import FLAGS_ANNOTATION
 from scheduler.engine.objects import get_kind, select_kinds
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, list_values
 from scheduler.engine.objects.field_sets import read_managers, write_managers
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.sensitive_values import has_sensitive_values
+from scheduler.engine.simulation.masking import list_public_flags
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.messages import redact_status
 from scheduler.manifests.sensitive import locate_values, remove_values
@@ -37,7 +39,7 @@ def list_kept_annotations(more: Sequence[str] = ()) -> tuple[str, ...]:
 
 def identify_redaction() -> str:
     """Return a text that changes when this installation would redact an object differently."""
-    rules = msgspec.json.encode((READ_ANNOTATIONS, UNREAD_FIELDS, sorted(list_kept_annotations())))
+    rules = msgspec.json.encode((READ_ANNOTATIONS, UNREAD_FIELDS, FLAGS_ANNOTATION, sorted(list_kept_annotations())))
     return hmac.new(get_digest_secret(), rules, "sha256").hexdigest()[:_DIGEST_LENGTH]
 
 
@@ -59,18 +61,29 @@ def redact_manifest(manifest: Manifest, secret: bytes = b"", keep: Sequence[str]
         return redact_patch(manifest, keep)
     redact_status(manifest.get("status"))
     kind = identify_manifest(manifest)[0]
+    if kind == "Deployment":
+        _keep_autoscaler_flags(manifest)
     is_reduced = REDUCED_ANNOTATION in (metadata.get("annotations") or ())  # it has only what Podium reads
     if not (metadata.get("ownerReferences") or is_reduced or kind in _NOT_COMPARED):
         digests = compute_digests(manifest, secret, keep) if secret else Digests()
         if is_workload := get_kind(kind).is_workload:
             write_managers(manifest, read_managers(manifest))  # the fields of the last-applied annotation
-        if is_workload or digests.replaced:
+        if is_workload or digests.replaced or (digests.values and get_kind(kind).sensitive):
             text = msgspec.json.encode(digests).decode()
             mark = {DIGESTS_ANNOTATION: text if len(text) <= _MAX_BYTES else "{}"}
             metadata["annotations"] = mark | (metadata.get("annotations") or {})  # it may have been redacted before
     if not is_reduced:
         replace_unread_values(manifest, keep)
     return remove_values(manifest) if has_sensitive_values(manifest) else manifest
+
+
+def _keep_autoscaler_flags(deployment: Manifest) -> None:
+    """Copy a node autoscaler's simulated flags, which are not sensitive, into an annotation."""
+    if (parts := list_public_flags(deployment)) and (any(parts) or has_sensitive_values(deployment.get("spec"))):
+        metadata = deployment["metadata"]
+        metadata["annotations"] = (metadata.get("annotations") or {}) | {
+            FLAGS_ANNOTATION: " ".join(filter(None, parts))
+        }
 
 
 def redact_patch(patch: Manifest, keep: Sequence[str] = ()) -> Manifest:
@@ -94,4 +107,5 @@ def compute_digests(manifest: Manifest, secret: bytes, keep: Sequence[str] = ())
         return {path: sign(key, path, holder[at]) for path, holder, at in found if (id(holder), at) in places}
 
     key, unread = identify_manifest(manifest), {(id(holder), at) for holder, at in find_unread_values(manifest, keep)}
-    return Digests(sign(), sign_places(locate_values(manifest.get("spec"))), sign_places(unread))
+    spec: Manifest = {"kind": manifest.get("kind"), "metadata": {}, "spec": manifest.get("spec")}  # kinds differ
+    return Digests(sign(), sign_places(locate_values(spec)), sign_places(unread))

@@ -70,7 +70,11 @@ def read_release(
         limits = f"expected at most {MAX_OBJECTS:,} objects with {MAX_REPLICAS:,} replicas in a release"
         raise InvalidRelease([InputProblem(name, 0, limits)])
     signed = {identify_manifest(manifest): compute_digests(manifest, secret) for manifest in objects}
-    digests = {format_title(key): one for key, one in signed.items() if one.replaced or get_kind(key[0]).is_workload}
+    digests = {
+        format_title(key): one
+        for key, one in signed.items()
+        if one.replaced or get_kind(key[0]).sensitive or get_kind(key[0]).is_workload
+    }
     field_faults = reader.field_faults[:20]
     return Release(
         objects,

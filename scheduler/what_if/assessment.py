@@ -59,6 +59,7 @@ from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
+from scheduler.what_if.admission.mutations import doubt_replacement
 from scheduler.what_if.admission.pods import doubt_pending_pod, list_unchecked, review_new_pods, review_updated_pods
 from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.autoscalers import NoNode, judge_no_node, report_autoscalers
@@ -320,7 +321,8 @@ class Assessment:
             if review.refusal:
                 self._rejected |= dict.fromkeys((pod.key for pod in pods), cause)
             elif review.is_mutated and key not in self.required:
-                yield Caveat.not_checked("mutating-policies", "what admission policies do to replaced pods")
+                if doubt := doubt_replacement(run, pods[-1]):
+                    self._admission_doubts[key] = Caveat.unknown("admission", doubt)
             elif review.doubt:
                 self._admission_doubts[key] = Caveat.unknown("admission", review.doubt)
         self._judge_updated_pods()
@@ -487,6 +489,8 @@ class Assessment:
             and result.key not in self.server_judged
             and (doubt := doubt_pending_pod(self.run, pod))
         ):
+            return Caveat.unknown("admission", doubt)
+        if key not in self.required and (doubt := doubt_replacement(self.run, pod)):
             return Caveat.unknown("admission", doubt)
         if not is_checked:
             return self._providers.judge_made_node(pod)

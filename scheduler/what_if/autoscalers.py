@@ -4,25 +4,26 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from scheduler.analysis.autoscaling.drift import list_drifting_nodes
 from scheduler.analysis.autoscaling.group_doubts import GroupChoices
 from scheduler.analysis.autoscaling.masked_options import judge_masked_flags
 from scheduler.analysis.autoscaling.pool_answers import ask_karpenter
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.autoscaling.refusals import describe_refusals
-from scheduler.analysis.autoscaling.review import Launch, list_launches, review_launches
+from scheduler.analysis.autoscaling.review import Launch, judge_status_age, list_launches, review_launches
 from scheduler.analysis.caveats import Caveat, Mention
 from scheduler.analysis.evidence import get_created_us
-from scheduler.engine.autoscalers.cluster_autoscaler.doubts import doubt_refusal
+from scheduler.engine.autoscalers.cluster_autoscaler.doubts import describe_old_status, doubt_refusal
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
 from scheduler.engine.autoscalers.cluster_autoscaler.idle_nodes import list_blocked_groups
 from scheduler.engine.autoscalers.cluster_autoscaler.plan import plan_scale_up
 from scheduler.engine.autoscalers.karpenter.machines import list_machines
-from scheduler.engine.autoscalers.karpenter.node_pools import get_node_class, group_pool_nodes, is_inferred, list_pools
+from scheduler.engine.autoscalers.karpenter.node_pools import group_pool_nodes, is_inferred, list_pools
 from scheduler.engine.autoscalers.karpenter.provisioning import measure_pool_usage
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import count, format_compared, join_sentences, join_words, list_some
 from scheduler.engine.objects import Pod
-from scheduler.engine.objects.karpenter import POOL_LABEL, NodePool
+from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.state.node_copies import LAUNCHED_BY
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
@@ -102,14 +103,12 @@ def _judge_pool_changes(run: Run) -> Iterator[Caveat]:
         if run.after.cluster.get(*key) is None:
             text = f"Without NodePool {old.name}, Karpenter deletes its {count(len(own), 'node')}."
             yield Caveat.unknown("pool-deleted", f"{text} That is not simulated.", subject=key)
-        elif _describe_machines(run.before, old) != _describe_machines(run.after, pools[old.name]):
-            text = f"the replacement of the nodes of NodePool {old.name} that drift"
-            yield Caveat.not_checked("drift", text, subject=key)
-
-
-def _describe_machines(state: SimulationState, pool: NodePool) -> object:
-    node_class = get_node_class(state, pool)
-    return pool.parsed and pool.parsed.template, node_class and node_class.spec
+        elif drifted := list_drifting_nodes(run.before, run.after, old, pools[old.name]):
+            text = (
+                f"Karpenter may replace {list_some(drifted)} of NodePool {old.name} as drifted, which is not "
+                "simulated. Give the pool a budget of 0 nodes for Drifted, and ask about their drain separately."
+            )
+            yield Caveat.unknown("drift", text, subject=key)
 
 
 class NoNode(NamedTuple):
@@ -140,6 +139,8 @@ def _ask_autoscalers(state: SimulationState, pod: Pod) -> NoNode:
         is_empty = verdict and any(group.code == "no-template" for group in verdict.groups)
         advice = (" A Node manifest in ", Mention("instance_types"), " describes an empty group.") if is_empty else ()
         caveat = Caveat.unknown("group-may-grow", text, *advice)
+        for stale in (group for group in plan.groups if group.stale_since and text == describe_old_status(group)):
+            caveat = next(judge_status_age(stale))
     if not caveat and verdict and (blocked := list_blocked_groups([verdict])):
         added = {node.name for node in list_nodes(state) if LAUNCHED_BY in node.annotations}
         caveat = GroupChoices(state, added, pod).judge_failure(is_total=any(blocked.values()))

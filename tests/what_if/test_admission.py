@@ -1,8 +1,13 @@
 """What the input shows of the API server's answer to a release, and to replacement pods."""
 
+import base64
 import json
+from datetime import datetime
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ed25519
+from cryptography.hazmat.primitives.serialization import Encoding
 
 from scheduler.engine.autoscalers.karpenter.pool_disruption import find_binding_budgets
 from scheduler.engine.notices import Coverage
@@ -520,7 +525,7 @@ def test_a_replacement_inherits_only_what_a_webhook_added(metadata, verdict):
 
 @pytest.mark.parametrize(
     ("version", "is_in_use", "verdict", "is_gate_named"),
-    [("1.34", False, "fails", False), ("1.35", False, "ok", True), ("1.35", True, "ok", False)],
+    [("1.34", False, "fails", False), ("1.35", False, "unknown", True), ("1.35", True, "ok", False)],
 )
 def test_a_comparing_toleration_needs_its_feature_gate(version, is_in_use, verdict, is_gate_named):
     tolerations = [{"key": "sla", "operator": "Gt", "value": "900"}]
@@ -529,7 +534,7 @@ def test_a_comparing_toleration_needs_its_feature_gate(version, is_in_use, verdi
     release = read([deployment("web", 1, tolerations=tolerations)])
     result = Analysis(simulation, Question("apply", seeds=1, release=release), suggests_fixes=False).answer()
     assert result.verdict == verdict
-    assert any("TaintTolerationComparisonOperators" in text for text in result.not_checked) == is_gate_named
+    assert any("TaintTolerationComparisonOperators" in text for text in result.unknowns) == is_gate_named
 
 
 @pytest.mark.parametrize(("version", "binding"), [("1.17", 1), ("1.34", 0)])
@@ -577,14 +582,27 @@ def test_a_mutating_policy_that_matches_gives_unknown(resource, condition, cpu, 
     assert ask([*NODES, *rules], "apply", [deployment("web", 1, cpu)]).verdict == verdict
 
 
-@pytest.mark.parametrize(("cpu", "verdict"), [(1, "ok"), (3, "fails")])
-def test_a_mutating_policy_leaves_the_verdict_of_a_drain_alone(cpu, verdict):
-    rules = [found | {"kind": found["kind"].replace("Validating", "Mutating")} for found in policy("true", "pods", ())]
-    objects = [node("a"), node("b"), *running(deployment("web", 2, cpu), "a", "b"), *rules]
-    assert ask(objects, "drain", nodes=("a",)).verdict == verdict
-
-
 @pytest.mark.parametrize(("spec", "verdict"), [({}, "unknown"), ({"automountServiceAccountToken": True}, "fails")])
 def test_a_denial_of_the_token_depends_on_the_service_account(spec, verdict):
     rules = policy("!has(object.spec.volumes)", "pods")
     assert ask([*NODES, *rules], "apply", [deployment("web", 1, **spec)]).verdict == verdict
+
+
+def build_bundle(*years):
+    key, name, text = ed25519.Ed25519PrivateKey.generate(), x509.Name.from_rfc4514_string("CN=gate"), b""
+    for year in years:
+        builder = x509.CertificateBuilder(name, name, key.public_key(), 1, datetime(2020, 1, 1), datetime(year, 1, 1))
+        text += builder.sign(key, None).public_bytes(Encoding.PEM)
+    return base64.b64encode(text).decode()
+
+
+@pytest.mark.parametrize(
+    ("years", "failure_policy", "verdict"),
+    [([2024], "Fail", "fails"), ([2024], "Ignore", "ok"), ([2024, 2030], "Fail", "ok"), ([], "Fail", "ok")],
+)
+def test_a_webhook_whose_certificates_have_expired_refuses_replacements(years, failure_policy, verdict):
+    target = {"url": "https://gate.example.com", "caBundle": build_bundle(*years) or "Cg=="}
+    hook = reduce_admission_object(webhook(clientConfig=target, failurePolicy=failure_policy)[1])
+    assert reduce_admission_object(hook) == hook
+    result = ask([node("a"), node("b"), *running(deployment("web", 1), "a"), hook], "drain", nodes=("a",))
+    assert (result.verdict, "expired at 2024-01-01" in find(result, "web").cause) == (verdict, verdict == "fails")

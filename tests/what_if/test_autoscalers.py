@@ -159,9 +159,10 @@ def test_a_release_that_adds_the_missing_node_class_makes_its_pool_ready():
     assert [ask(objects, "apply", [*WEB, *more]).verdict for more in ([], [a_node_class()])] == ["fails", "ok"]
 
 
-def test_a_changed_template_is_not_checked_for_drift():
+def test_the_nodes_that_drift_are_named():
     result = ask(a_cluster(a_pool()), "apply", [a_pool(requirements=[require(ZONE, "In", "a")])])
-    assert "the replacement of the nodes of NodePool general that drift" in result.not_checked
+    assert result.verdict == "unknown"
+    assert "Karpenter may replace b and c of NodePool general as drifted" in result.unknowns[0]
 
 
 def test_a_new_node_has_the_zone_labels_that_volumes_select():

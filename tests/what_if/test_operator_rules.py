@@ -248,3 +248,25 @@ def test_a_gitops_resource_that_helm_removes_is_unknown(names, scope, verdict):
     live = [stored(resource(ARGO, "Application", name), **{"meta.helm.sh/release-name": "apps"}) for name in "ab"]
     release = [resource(ARGO, "Application", name) for name in names]
     assert ask([node("a1"), *live], "apply", release, scope=scope).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("name", "tag", "values", "verdict"),
+    [
+        ("charts", "1", "other", "ok"),
+        ("charts", "2", "other", "unknown"),
+        ("charts", "1", "values", "unknown"),
+        ("unused", "2", "other", "ok"),
+    ],
+)
+def test_a_changed_source_or_the_values_of_a_gitops_resource_must_be_rendered(name, tag, values, verdict):
+    def build_source(name, tag):
+        return resource("source.toolkit.fluxcd.io/v1", "OCIRepository", name, ref={"tag": tag})
+
+    inputs = {
+        "chartRef": {"kind": "OCIRepository", "name": "charts"},
+        "valuesFrom": [{"kind": "ConfigMap", "name": "values"}],
+    }
+    live = [stored(resource("helm.toolkit.fluxcd.io/v2", "HelmRelease", **inputs)), stored(build_source("charts", "1"))]
+    config = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": values}}
+    assert ask([node("a1"), *live], "apply", [build_source(name, tag), config]).verdict == verdict

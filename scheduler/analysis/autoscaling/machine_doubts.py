@@ -1,6 +1,8 @@
 """Finds why a NodePool's new machines might not start, or might differ from the instance types that were simulated."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+
+from msgspec.json import encode
 
 from scheduler.engine.autoscalers.karpenter.instance_types import find_catalog
 from scheduler.engine.autoscalers.karpenter.labels import INSTANCE_TYPE
@@ -8,6 +10,7 @@ from scheduler.engine.autoscalers.karpenter.machines import list_machines
 from scheduler.engine.autoscalers.karpenter.node_pools import get_node_class, list_claims, list_pools
 from scheduler.engine.autoscalers.karpenter.provisioning import list_daemon_pods
 from scheduler.engine.autoscalers.karpenter.resources import read_units
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest, read_field
@@ -22,6 +25,8 @@ _ARCH, _OS = "kubernetes.io/arch", "kubernetes.io/os"
 _KUBELET_SIZES = ("podsPerCore", "kubeReserved", "systemReserved", "evictionHard")
 _DISK_SIZES = ("blockDeviceMappings", "instanceStorePolicy", "ephemeralStorage", "osDiskSizeGB")
 _WITHOUT_PLUGIN = ("vpc.amazonaws.com/pod-eni", "vpc.amazonaws.com/PrivateIPv4Address")
+_DISCOVERED_LABELS = (b"feature.node.kubernetes.io/", b"nvidia.com/")
+_DISCOVERERS = ("feature-discovery", "nfd-worker")
 
 
 def doubt_machines(source: SimulationState, grown: SimulationState, pool: NodePool) -> list[str]:
@@ -55,7 +60,7 @@ class _Review:
         for type_name in sorted({type_name for type_name, _ in requested}):
             yield from self._doubt_size(type_name, needs_disk=(type_name, EPHEMERAL_STORAGE) in requested)
         for name in sorted({name for _, name in requested if is_extended_resource(name)}):
-            yield from self._doubt_device(name)
+            yield from self._doubt_device(name, claims)
         for claim in claims:
             yield from self._doubt_image(claim)
             yield from self._doubt_pod_count(claim)
@@ -99,19 +104,41 @@ class _Review:
             fields = join_words([name for name in own if own[name] != known[0][name]])
             yield f"The size of {type_name} is known only for other values of {fields} than in {self._class_title}."
 
-    def _doubt_device(self, resource: str) -> Iterator[str]:
+    def _doubt_device(self, resource: str, claims: Sequence[NodeClaim]) -> Iterator[str]:
         """Doubt that a new node advertises the resource. Karpenter launches it whether or not a plugin will run."""
         providers = [found for found in self.working if found.allocatable.get(resource)]
         managed = BY_NODE_CLASS.get(self.template.node_class_ref.group)
         is_built_in = (managed and managed.has_device_plugins) or self._has_image("bottlerocket")
-        if resource in _WITHOUT_PLUGIN or is_built_in or any(found.pool == self.name for found in providers):
+        if resource in _WITHOUT_PLUGIN or is_built_in:
             return
-        if plugins := [pod for pod in list_daemon_pods(self.grown) if _is_device_plugin(pod)]:
+        plugins = [pod for pod in list_daemon_pods(self.grown) if _is_device_plugin(pod)]
+        needy = [claim for claim in claims if read_units(claim.parsed.resources.requests).get(resource)]
+        if peer := next((found for found in providers if found.pool == self.name), None):
+            if serving := [pod for pod in plugins if _selects_node(pod, peer.labels)]:
+                yield from self._doubt_selectors(resource, serving, needy, peer.labels)
+        elif plugins:
             taints = [taint for taint in self.template.taints if taint.effect in HARD_EFFECTS]
-            if not any(all(is_tolerated(taint, pod.spec.tolerations or ()) for taint in taints) for pod in plugins):
+            if able := [pod for pod in plugins if all(is_tolerated(one, pod.spec.tolerations or ()) for one in taints)]:
+                yield from self._doubt_selectors(resource, able, needy, {})
+            else:
                 yield f"No device plugin tolerates the taints of NodePool {self.name}, so it may lack {resource}."
         elif not (providers or _has_gpu_operator(self.grown)) and is_listed(self.source, "DaemonSet"):
             yield f"No node has {resource} and no DaemonSet is named like a device plugin, so new nodes may lack it."
+
+    def _doubt_selectors(
+        self, resource: str, plugins: Sequence[Pod], claims: Sequence[NodeClaim], later: Mapping[str, str]
+    ) -> Iterator[str]:
+        """Doubt a new node that none of the plugins selects. It is taken to get the `later` labels that it lacks."""
+        if _discovers_features(self.grown) and any(map(_selects_features, plugins)):
+            return
+        for claim in claims:
+            node = self.grown.cluster.get("Node", "", claim.parsed_status.node_name)
+            labels = {**later, **claim.labels, **(node.labels if node else {})}
+            if not any(_selects_node(pod, labels) for pod in plugins):
+                yield (
+                    f"No device plugin selects a new node of NodePool {self.name}, so it may lack {resource}. "
+                    "Give the pool the labels that the plugin selects."
+                )
 
     def _doubt_image(self, claim: NodeClaim) -> Iterator[str]:
         if self.node_class is None or self.template.node_class_ref.kind != "EC2NodeClass":
@@ -163,6 +190,20 @@ def _select_sizes(spec: Manifest, with_disks: bool) -> Manifest:
 def _has_gpu_operator(state: SimulationState) -> bool:
     """NVIDIA's operator creates its device plugin only once a node has a GPU."""
     return any("gpu-operator" in found.name for found in state.objects("Deployment"))
+
+
+def _discovers_features(state: SimulationState) -> bool:
+    """Return whether something labels a node by its hardware once it has joined."""
+    return _has_gpu_operator(state) or any(name in pod.name for pod in list_daemon_pods(state) for name in _DISCOVERERS)
+
+
+def _selects_features(pod: Pod) -> bool:
+    rules = encode((pod.spec.node_selector, pod.spec.affinity))
+    return any(prefix in rules for prefix in _DISCOVERED_LABELS)
+
+
+def _selects_node(pod: Pod, labels: Mapping[str, str]) -> bool:
+    return PodInfo(pod).shape.required_node_affinity.matches("", labels)
 
 
 def _is_device_plugin(pod: Pod) -> bool:

@@ -12,6 +12,7 @@ from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.caveats import Caveat, Mention, instruct
 from scheduler.analysis.evidence import OPERATION_US, get_created_us
 from scheduler.analysis.reported import read_scheduled_condition
+from scheduler.engine.autoscalers.cluster_autoscaler.doubts import describe_old_status
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
 from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import NodeGroup, find_node_groups
 from scheduler.engine.autoscalers.karpenter.instance_types import find_catalog, find_price
@@ -127,8 +128,16 @@ def review_group(group: NodeGroup, pods: Iterable[Pod], size: int = 0) -> Iterat
         if size:
             text = f"Node group {group.key} must grow to {count(size, 'node')}, but its maximum is unknown. "
         yield Caveat.unknown("group-maximum", text, instruct("node_groups", f"{group.name}:MIN:MAX"), ".", subject=key)
+    yield from judge_status_age(group)
     if text := doubt_group_labels(group, pods):
         yield Caveat.unknown("group-label", text, subject=key)
+
+
+def judge_status_age(group: NodeGroup) -> Iterator[Caveat]:
+    """Yield an unknown if the group's sizes come from a status that the autoscaler no longer updates."""
+    if group.stale_since:
+        parts = describe_old_status(group), " If it runs, ", instruct("node_groups", f"{group.name}:MIN:MAX"), "."
+        yield Caveat.unknown("old-status", *parts, subject=(NODE_GROUP, "", group.key))
 
 
 def measure_overdue_us(source: SimulationState, pod: Pod) -> int:
@@ -172,13 +181,9 @@ def _review_groups(state: SimulationState, names: set[str]) -> Iterator[Caveat]:
     yield from judge_flags(state, [node for node in list_nodes(state) if node.name in names], pods)
     yield from GroupChoices(state, names).judge_success()
     flags = Flags(state)
-    if flags.are_masked:
-        return
-    if not flags.given:
+    if not (flags.given or flags.are_masked or flags.are_hidden):
         text = "The input lacks cluster-autoscaler's flags, so the defaults and no total limit are assumed."
         yield Caveat.assumption("no-total-limit", text)
-    if flags.are_hidden:
-        yield Caveat.not_checked("autoscaler-flags", "cluster-autoscaler's flags")
 
 
 def _list_group_assumptions(group: NodeGroup) -> Iterator[Caveat]:

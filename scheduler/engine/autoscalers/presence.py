@@ -5,12 +5,16 @@ from functools import lru_cache
 
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.digests import DIGESTS_ANNOTATION
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import is_serving
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
+FLAGS_ANNOTATION = "podium.dev/autoscaler-flags"
+"""The simulated flags of an autoscaler's Deployment, once redaction has dropped its arguments and variables."""
+READ_AGAIN = "Dump or import the cluster again."
 _IMAGES = {
     KARPENTER: compile_lazily(r"(^|/)karpenter(/controller|-controller)?([:@]|$)"),
     # RKE2's hardened-cluster-autoscaler is cluster-proportional-autoscaler, which scales DNS and adds no nodes.
@@ -54,6 +58,12 @@ def list_own_containers(state: SimulationState, autoscaler: ObjectKey) -> Iterat
         for container in _list_containers(deployment):
             if _is_own_image(autoscaler, str(container.get("image"))) and not _is_proportional(container):
                 yield deployment, container
+
+
+def has_lost_flags(state: SimulationState, deployment: Workload) -> bool:
+    """Return whether the autoscaler's Deployment was redacted without a record of its simulated flags."""
+    is_redacted = DIGESTS_ANNOTATION in deployment.annotations or state.settings.get_coverage().is_redacted
+    return is_redacted and FLAGS_ANNOTATION not in deployment.annotations
 
 
 def _deploys_autoscaler(deployment: Workload) -> bool:

@@ -8,6 +8,9 @@ from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 from scheduler.engine.objects.pods import Toleration
 from scheduler.engine.objects.selectors import LabelSelector
 
+EXPIRY_ANNOTATION = "podium.dev/ca-expires"
+"""When each webhook's `caBundle` expires, as `NAME=TIME` with spaces between them. The bundles are not imported."""
+
 
 class LimitRangeItem(Value, frozen=True):
     """One entry of a LimitRange: the defaults and bounds for a `type` (Container, Pod or PersistentVolumeClaim)."""
@@ -99,6 +102,7 @@ class ServiceReference(Value, frozen=True):
 
 class ClientConfig(Value, frozen=True):
     service: ServiceReference | None = None  # None if the webhook has a URL
+    ca_bundle: Any = None
 
 
 class Webhook(RequestFilter, frozen=True):
@@ -107,6 +111,7 @@ class Webhook(RequestFilter, frozen=True):
     rules: tuple[ResourceRule, ...] = ()
     match_conditions: tuple[Expression, ...] = ()
     failure_policy: str = "Fail"
+    ca_expires: str = ""  # from `EXPIRY_ANNOTATION`
 
 
 class MutatingWebhookConfiguration(KubernetesObject, frozen=True):

@@ -5,7 +5,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import Manifest, get_nested, read_field
 from scheduler.engine.operators.discovery import Discovery
 from scheduler.engine.operators.expressions import Field, is_true, render
 from scheduler.engine.operators.functions import merge_named
@@ -147,3 +147,16 @@ def _name_claim(claim: Any, number: int) -> Manifest:
     )
     name = metadata.get("name") or f"claim-{number}"
     return {"metadata": {"name": name}, "spec": {"accessModes": ["ReadWriteOnce"]} | spec}
+
+
+def list_gitops_inputs(manifest: Manifest) -> list[ObjectKey]:
+    """Return the sources, ConfigMaps and Secrets from which a Flux resource takes its manifests and values."""
+    spec, namespace = get_nested(manifest, "spec"), manifest["metadata"].get("namespace") or "default"
+    references = [get_nested(spec, *path) for path in (["sourceRef"], ["chartRef"], ["chart", "spec", "sourceRef"])]
+    for listed in (spec.get("valuesFrom"), get_nested(spec, "postBuild").get("substituteFrom")):
+        references += read_field(listed, list[Manifest], [])
+    return [
+        (str(found.get("kind")), str(found.get("namespace") or namespace), str(found["name"]))
+        for found in references
+        if "name" in found
+    ]

@@ -63,7 +63,12 @@ def has_policies(state: SimulationState) -> bool:
 
 
 def rule_on_request(
-    state: SimulationState, request: Request, labels: dict[str, str] | None = None, *, hides_values: bool = False
+    state: SimulationState,
+    request: Request,
+    labels: dict[str, str] | None = None,
+    *,
+    hides_values: bool = False,
+    ignores_mutations: bool = False,
 ) -> Ruling:
     """Return what the policies make of a request. `labels` are those of its namespace, if not as in the state.
 
@@ -74,7 +79,8 @@ def rule_on_request(
     matches = list(_find_policies(state, request, labels, POLICY, BINDING))
     if hides_values and (matches or state.cluster.objects.get(MUTATING_POLICY_KINDS[1])):
         request = replace(request, manifest=_hide_values(request.manifest), old=_hide_values(request.old or {}) or None)
-    if mutation := doubt_mutation(state, request, labels):  # what the validating policies see is unknown
+    mutation = "" if ignores_mutations else doubt_mutation(state, request, labels)
+    if mutation:  # what the validating policies see is unknown
         return Ruling(doubt=mutation, is_mutated=True, reads_name=True)
     doubt, reads_name = "", _names_resources(state)
     for match in matches:
@@ -94,14 +100,20 @@ def rule_on_request(
 
 def doubt_mutation(state: SimulationState, request: Request, labels: dict[str, str]) -> str:
     """Return a sentence if a mutating policy matches the request, or else ""."""
-    if request.operation == "DELETE" or request.subresource:
-        return ""
-    for name, _, spec in _find_policies(state, request, labels, *MUTATING_POLICY_KINDS):
-        if meets_conditions(Webhook(match_conditions=spec.match_conditions), request, labels) is not False:
-            subject = "its pods" if request.manifest["kind"] == "Pod" else "it"
-            text = f"MutatingAdmissionPolicy {name} may change {subject}, which only a server dry run shows."
-            return text + explain_masked(request, spec)
+    for name, _, spec in find_mutations(state, request, labels):
+        subject = "its pods" if request.manifest["kind"] == "Pod" else "it"
+        text = f"MutatingAdmissionPolicy {name} may change {subject}, which only a server dry run shows."
+        return text + explain_masked(request, spec)
     return ""
+
+
+def find_mutations(state: SimulationState, request: Request, labels: dict[str, str]) -> Iterator[_Match]:
+    """Yield the name, the binding's name and the spec of each mutating policy that may act on the request."""
+    if request.operation == "DELETE" or request.subresource:
+        return
+    for match in _find_policies(state, request, labels, *MUTATING_POLICY_KINDS):
+        if meets_conditions(Webhook(match_conditions=match.spec.match_conditions), request, labels) is not False:
+            yield match
 
 
 def explain_masked(request: Request, rule: Webhook | PolicySpec) -> str:

@@ -7,9 +7,10 @@ import msgspec
 
 from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL
 from scheduler.engine.admission.requests import Request
+from scheduler.engine.clock import LATEST_US, parse_time
 from scheduler.engine.labels import map_selector
 from scheduler.engine.objects import Node, ObjectKey, Pod, Service
-from scheduler.engine.objects.admission_policies import Webhook
+from scheduler.engine.objects.admission_policies import EXPIRY_ANNOTATION, Webhook
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.state.disruption import is_ready
@@ -31,7 +32,12 @@ class Registration(NamedTuple):
 def list_webhooks(state: SimulationState) -> Iterator[Registration]:
     for kind in WEBHOOK_KINDS:
         for configuration in state.objects(kind):
+            ends = dict(
+                item.partition("=")[::2] for item in configuration.annotations.get(EXPIRY_ANNOTATION, "").split()
+            )
             for webhook in read_field(getattr(configuration, "webhooks", None), list[Webhook], []):
+                if webhook.name in ends and not webhook.client_config.ca_bundle:  # an edit may have given it another
+                    webhook = msgspec.structs.replace(webhook, ca_expires=ends[webhook.name])
                 yield Registration((kind, "", configuration.name), webhook)
 
 
@@ -65,7 +71,11 @@ def explain_failing_call(state: SimulationState, webhook: Webhook, lost: Collect
     take as down.
     """
     reference = webhook.client_config.service
-    if reference is None or webhook.failure_policy != "Fail":
+    if webhook.failure_policy != "Fail":
+        return ""
+    if webhook.ca_expires and (parse_time(webhook.ca_expires) or LATEST_US) < state.now_us:
+        return f'failed calling webhook "{webhook.name}": x509: the certificate expired at {webhook.ca_expires}'
+    if reference is None:
         return ""
     service = state.cluster.get("Service", reference.namespace, reference.name)
     if is_missing(state, "Service", reference.namespace, reference.name):

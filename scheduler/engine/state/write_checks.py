@@ -7,11 +7,13 @@ are in `policies`. Those on the number of objects are in `object_quotas`, becaus
 from collections.abc import Iterator
 from typing import cast
 
+import msgspec
+
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.admission.writes import complete_update, list_change_errors, list_manifest_errors
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import PriorityClass, RuntimeClass, key_of
+from scheduler.engine.objects import PriorityClass, RuntimeClass, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.state.claim_resizes import validate_claim_update
@@ -20,6 +22,7 @@ from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.listing import is_hand_written, is_listed
 from scheduler.engine.state.service_addresses import validate_addresses
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.validation import gated_fields
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.validation.rules import forbidden, invalid_value
 from scheduler.engine.validation.structs.devices import find_device_changes
@@ -38,7 +41,7 @@ def list_creation_errors(
     home = state.cluster.get("Namespace", "", namespace)
     if home is not None and home.metadata.deletion_timestamp:
         return [Rejected(f"namespace {namespace} is being terminated")]
-    if not is_validated and (errors := list_manifest_errors(kind, manifest)):
+    if not is_validated and (errors := list_manifest_errors(kind, _apply_gates(state, kind, {}, manifest))):
         return errors
     if kind == "Pod":
         return list(_validate_new_pod(state, manifest, is_complete=is_served and is_hand_written(state)))
@@ -60,7 +63,8 @@ def list_update_errors(
     is_resize: bool = False,
 ) -> list[Invalid]:
     """Return why the API server would refuse to replace `old` by `new`. A field that `new` lacks is being removed."""
-    if not is_validated and (errors := list_change_errors(kind, old, new, is_resize=is_resize)):
+    gated = new if is_validated else _apply_gates(state, kind, old, new)
+    if not is_validated and (errors := list_change_errors(kind, old, gated, is_resize=is_resize)):
         return errors
     if is_served and not is_validated and (errors := list(find_device_changes(kind, old, new))):
         return errors
@@ -71,11 +75,31 @@ def list_update_errors(
     return list(_find_conflicts(state, kind, old, complete_update(kind, old, new), is_served, is_validated))
 
 
+def _has_max_unavailable(state: SimulationState, old: Manifest) -> bool:
+    """Return whether a StatefulSet's `maxUnavailable` counts: by default, or because an API server has stored one."""
+    is_stored = gated_fields.get_max_unavailable(old) is not None and not is_hand_written(state)
+    return is_stored or state.settings.behavior.stateful_set_max_unavailable
+
+
+def _apply_gates(state: SimulationState, kind: str, old: Manifest, new: Manifest) -> Manifest:
+    """Return the manifest as the rules should see it, given the feature gates that the state shows."""
+    behavior = state.settings.behavior
+    if kind == "StatefulSet" and not _has_max_unavailable(state, old):
+        new = gated_fields.drop_max_unavailable(new)
+    if kind == "StatefulSet" and behavior.may_recreate_stateful_sets and gated_fields.is_recreated(new):
+        stored = map(msgspec.to_builtins, state.objects(kind))
+        if any(map(gated_fields.is_recreated, stored)):  # the gate is on, and the rules are those of OnDelete
+            new = merge_patch(new, {"spec": {"updateStrategy": {"type": "OnDelete"}}})
+    return gated_fields.drop_gated_sources(new, behavior)
+
+
 def _find_conflicts(
     state: SimulationState, kind: str, old: Manifest, new: Manifest, is_served: bool, is_validated: bool
 ) -> Iterator[Invalid]:
     if kind == "Service":
         yield from validate_addresses(state, old, new, is_served=is_served, is_validated=is_validated)
+    elif kind == "StatefulSet" and not is_validated and _has_max_unavailable(state, old):
+        yield from gated_fields.validate_max_unavailable(old, new)
     elif kind == DEFINITION and is_served:  # what-if keeps only a part of one
         yield from validate_definition_write(state, old, new)
     elif kind == "PriorityClass" and new.get("globalDefault") and not old.get("globalDefault"):

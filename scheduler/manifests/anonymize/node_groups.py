@@ -43,6 +43,7 @@ def anonymise_autoscaling(reader: Reader, groups: list[NodeGroup], names: Names)
         if group.is_autoscaled and group.min_size is not None and group.max_size is not None:
             key = NodeGroup(name, zone=names.value(ZONE, group.zone)).key
             source, size = (SOURCE, len(group.nodes)) if group.source == "status" else ("", None)
-            sizes.append(NodeGroupSize(key, group.min_size, group.max_size, source, size, group.failure and FAILED))
+            failure = group.failure and FAILED
+            sizes.append(NodeGroupSize(key, group.min_size, group.max_size, source, size, failure, group.stale_since))
     unavailable = tuple((names.key(key), names.value(key, value)) for key, value in reader.autoscaling.unavailable)
     reader.autoscaling = replace(reader.autoscaling, node_groups=tuple(sizes), unavailable=unavailable, priorities=())

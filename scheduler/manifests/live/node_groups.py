@@ -1,10 +1,12 @@
 """Gets cluster-autoscaler's status by name. It is the only ConfigMap that a read of a cluster requests."""
 
+import time
 from http import HTTPStatus
 from typing import TYPE_CHECKING
 
 import msgspec
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.settings import NodeGroupSize
 from scheduler.engine.simulation.autoscaler_inputs import merge_node_groups
@@ -23,7 +25,8 @@ def fetch_node_groups(api: "Api", waiting: "Waiting") -> tuple[NodeGroupSize, ..
         status, body = api.get(STATUS_PATH, {}, waiting, retries=1, seconds=_TIMEOUT_SECONDS)
         if status != HTTPStatus.OK:
             return () if status in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND) else None
-        return merge_node_groups((), read_autoscaler_status(msgspec.json.decode(body, type=dict)))  # each name once
+        groups = read_autoscaler_status(msgspec.json.decode(body, type=dict), int(time.time()) * SECOND_US)
+        return merge_node_groups((), groups)  # each name once
     except Invalid:
         return ()
     except (Refused, msgspec.DecodeError, UnicodeDecodeError, RecursionError):

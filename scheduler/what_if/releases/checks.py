@@ -24,6 +24,7 @@ from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.validation.gated_fields import is_recreated
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.claims import store_claim_size
@@ -42,10 +43,12 @@ from scheduler.what_if.releases.services import judge_addresses
 from scheduler.what_if.releases.starts import find_defect, judge_starts
 from scheduler.what_if.releases.targets import (
     judge_api_versions,
+    judge_field_gates,
     judge_namespaces,
     judge_toleration_gate,
 )
 from scheduler.what_if.releases.tools import Tool
+from scheduler.what_if.releases.updates import changes_templates
 from scheduler.what_if.result import Failure
 from scheduler.what_if.unknowns import judge_obstacle
 
@@ -70,6 +73,7 @@ def judge_release(assessment: Assessment, release: Release, tool: Tool) -> Itera
             yield Caveat.not_checked("schemas", f"schemas, conflicts and immutable fields of {unread}")
     yield from judge_api_versions(assessment, contents)
     yield from judge_toleration_gate(assessment, contents)
+    yield from judge_field_gates(assessment, contents)
     yield from judge_namespaces(assessment, contents)
     yield from judge_object_quotas(assessment, contents)
     review_others(assessment, contents)
@@ -114,6 +118,9 @@ def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Man
     _raise_errors(list_update_errors(state, kind, old, new, is_validated=is_validated))
     if kind == "Service" and not is_validated:
         assessment.collect(judge_addresses(state, key, old, new))
+    if kind == "StatefulSet" and is_recreated(new) and changes_templates(old, new):
+        text = "Its strategy Recreate stops all its pods, and is not simulated. Ask again with RollingUpdate."
+        assessment.add(Caveat.about("update-not-simulated", key, text))
     present, known = (msgspec.to_builtins(decode(kind, manifest)) for manifest in (old, new))
     labels = known["metadata"].get("labels", {}).items()
     keeps_labels = labels <= old["metadata"].get("labels", {}).items()

@@ -11,8 +11,16 @@ from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import KINDS, ObjectKey, api_kind
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, identify_manifest
-from scheduler.engine.operators.demand import find_related, get_operator, get_render_command, read_demand, read_scaling
+from scheduler.engine.operators.demand import (
+    find_related,
+    get_operator,
+    get_render_command,
+    list_gitops_inputs,
+    read_demand,
+    read_scaling,
+)
 from scheduler.engine.operators.groups import Demand
+from scheduler.engine.state.listing import is_hand_written
 from scheduler.engine.state.owners import MANAGED
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Release
@@ -20,6 +28,8 @@ from scheduler.what_if.releases.autoscaling import list_scaled, predict_replicas
 from scheduler.what_if.releases.checks import check_namespace, refuse
 from scheduler.what_if.releases.masked_values import changes_visible_fields, is_uncompared
 from scheduler.what_if.releases.stand_ins import Rollout
+
+_FLUX_SOURCES = "source.toolkit.fluxcd.io/"
 
 
 def apply_custom_resources(assessment: Assessment, release: Release, *, keeps_values: bool = False) -> None:
@@ -88,8 +98,11 @@ class _Resources:
         ):
             related = find_related(resource)
             is_changed = self._is_changed(key, resource) or (related is not None and self._is_changed(related))
-            if is_changed and (command := get_render_command(resource)):
+            if (command := get_render_command(resource)) and (is_changed or self._changes_inputs(resource)):
                 text = f"What it deploys may change. Render it with {command}, and ask about the output."
+                self._assessment.add(Caveat.about("gitops", key, text))
+            elif is_changed and self._is_used_source(key, resource):
+                text = "What Flux deploys from it may change. Render that with flux build, and ask about the output."
                 self._assessment.add(Caveat.about("gitops", key, text))
             elif is_changed or key in scaled:
                 rollouts += self._plan_resource(key, resource, is_changed=is_changed)
@@ -101,6 +114,22 @@ class _Resources:
             text = f"These kinds show no sign of pods, and create or change none: {kinds}."
             self._assessment.add(Caveat.assumption("podless-kinds", text))
         return rollouts
+
+    def _changes_inputs(self, resource: Manifest) -> bool:
+        """Return whether the release may change a GitOps resource's source or values. The latter cannot be compared."""
+        inputs = set(list_gitops_inputs(resource))
+        for manifest in self._release.others if inputs else ():
+            kind, metadata = manifest["kind"], manifest["metadata"]
+            is_input = (kind, metadata.get("namespace"), metadata.get("name")) in inputs
+            if is_input and (kind in ("ConfigMap", "Secret") or self._is_changed(self._identify(manifest))):
+                return True
+        return False
+
+    def _is_used_source(self, key: ObjectKey, resource: Manifest) -> bool:
+        """Return whether this is a source of Flux that resources outside the input may use."""
+        if not str(resource.get("apiVersion")).startswith(_FLUX_SOURCES):
+            return False
+        return key in self._live or not is_hand_written(self._state)
 
     def _identify(self, resource: Manifest) -> ObjectKey:
         """Return a resource's key. The cluster shows whether its kind is cluster-scoped, and so stored in "default"."""

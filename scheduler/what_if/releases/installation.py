@@ -15,6 +15,7 @@ from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, read_field
 from scheduler.engine.objects.hooks import is_deleted_after_success, is_replaced_by_force
+from scheduler.engine.objects.karpenter import NodeClass, NodePool
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.state.autoscalers import find_autoscaler
@@ -235,6 +236,8 @@ class Installation:
         )
         if kind == "Service":  # it keeps the addresses that its manifest omits
             stored["spec"] = update.new.get("spec", {})
+        elif get_kind(kind).type in (NodePool, NodeClass):
+            stored["spec"] = update.stored.get("spec", {})
         status = {"status": update.old["status"]} if "status" in update.old else {}
         self._run.change("update", key, add_injected(self._release, key, stored) | status)
         return kind == "PodDisruptionBudget" or (kind == "CronJob" and changes_templates(update.old, update.new))

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from scheduler.analysis.caveats import Caveat
-from scheduler.engine.objects import Toleration
+from scheduler.analysis.caveats import Caveat, instruct
+from scheduler.engine.objects import ObjectKey, Toleration, select_kinds
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest, read_field
 from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.inert_kinds import NAMESPACED
@@ -11,6 +11,7 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.removal import list_namespace_contents
 from scheduler.engine.validation.api_versions import is_built_in, is_served
+from scheduler.engine.validation.gated_fields import list_needed_gates
 from scheduler.engine.values.taints import COMPARISONS
 from scheduler.engine.versions import DEFAULT_VERSION
 from scheduler.what_if.assessment import Assessment
@@ -66,7 +67,25 @@ def judge_toleration_gate(assessment: Assessment, contents: Contents) -> Iterato
         cause = f"Kubernetes {state.settings.kube_version} has no tolerations with Gt or Lt."
         yield from (Caveat.blocker("feature-gate", key, cause) for key in users if key not in assessment.server_judged)
     elif not assessment.server_judged.issuperset(users):
-        yield Caveat.not_checked("feature-gate", "whether the feature gate TaintTolerationComparisonOperators is on")
+        yield _doubt_gate("TaintTolerationComparisonOperators", users[0])
+
+
+def judge_field_gates(assessment: Assessment, contents: Contents) -> Iterator[Caveat]:
+    """Doubt the objects that need a feature gate which is off by default, unless an object of the cluster needs it."""
+    state, users = assessment.run.before, dict[str, ObjectKey]()
+    behavior = state.settings.behavior
+    for manifest in (found for found in contents.objects if identify_manifest(found) not in assessment.server_judged):
+        users = dict.fromkeys(list_needed_gates(manifest.get("spec"), behavior), identify_manifest(manifest)) | users
+    for kind in select_kinds(lambda kind: kind.is_workload or kind.name == "Pod") if users else ():
+        for stored in state.objects(kind):
+            for gate in list_needed_gates(getattr(stored, "spec", None), behavior):
+                users.pop(gate, None)
+    yield from (_doubt_gate(gate, key) for gate, key in sorted(users.items()))
+
+
+def _doubt_gate(gate: str, key: ObjectKey) -> Caveat:
+    text = f"It needs the feature gate {gate}, which is off by default. "
+    return Caveat.about("feature-gate", key, text, instruct("server_dry_run"), ".")
 
 
 def _compares_taints(value: object) -> bool:

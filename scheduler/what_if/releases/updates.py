@@ -13,6 +13,7 @@ from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind, kind
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
+from scheduler.engine.objects.karpenter import NodeClass, NodePool
 from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.masking import list_public_flags
@@ -122,6 +123,12 @@ def plan_update(
     elif key[0] in PARTLY_READ_KINDS:
         old = restore_unread_fields(key[0], old, manifest)
         new = _merge_spec(key[0], old, manifest, ownership)
+    elif get_kind(key[0]).type in (NodePool, NodeClass) and isinstance(manifest.get("spec"), dict):
+        if own and own.key and own.key == wanted.key:
+            old = restore_dropped(old, own, manifest, wanted)
+        spec = carry_changes(live.get("spec"), old.get("spec"), manifest["spec"])  # an equal value causes no drift
+        removed = get_nested(old, "spec").keys() - manifest["spec"].keys()
+        stored = manifest | {"spec": spec | dict.fromkeys(removed.intersection(get_kind(key[0]).sensitive), "")}
     guesses |= {Guess.CHANGED_VALUES} if undecided else set()
     found = _list_conflicts(known if key[0] in PARTLY_READ_KINDS else old, manifest, ownership)
     if masked and found != _list_conflicts(live, manifest, ownership):

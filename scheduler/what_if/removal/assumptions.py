@@ -4,8 +4,8 @@ from collections.abc import Collection, Iterator, Sequence
 
 from scheduler.analysis.autoscaling.masked_options import judge_masked_flags, judge_masked_options
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
-from scheduler.analysis.autoscaling.review import assume_ready, assume_running
-from scheduler.analysis.caveats import Caveat, Mention
+from scheduler.analysis.autoscaling.review import assume_ready, assume_running, judge_status_age
+from scheduler.analysis.caveats import Caveat, Mention, instruct
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
 from scheduler.engine.autoscalers.cluster_autoscaler.plan import find_undercut_total
 from scheduler.engine.autoscalers.karpenter.instance_types import find_price
@@ -14,6 +14,7 @@ from scheduler.engine.autoscalers.karpenter.node_pools import list_pools
 from scheduler.engine.autoscalers.karpenter.pool_disruption import get_settling_us
 from scheduler.engine.clock import format_second
 from scheduler.engine.formatting import list_some
+from scheduler.engine.state.listing import is_hand_written
 from scheduler.engine.state.work import KARPENTER
 
 
@@ -45,12 +46,24 @@ def list_rule_assumptions(rules: RemovalRules, selected: Collection[str]) -> Ite
 def list_unknown_settings(rules: RemovalRules, removed: Collection[str]) -> Iterator[Caveat]:
     """Yield the unknown settings that might keep one of the removed nodes."""
     pools = {rules.machines[name].pool for name in removed if name in rules.machines}
-    if unknown := sorted(pools - rules.specs.keys()):
+    is_complete = is_hand_written(rules.state)
+    if (unknown := sorted(pools - rules.specs.keys())) and is_complete:
         yield Caveat.not_checked("pools-missing", f"the policy and budgets of NodePool {list_some(unknown)}")
+    elif unknown:
+        text = (
+            f"The policy and budgets of NodePool {list_some(unknown)} may keep nodes. Add the NodePools to the input."
+        )
+        yield Caveat.unknown("pools-missing", text)
     groups = {rules.groups[name] for name in removed if name in rules.groups}
-    if unknown := sorted(group.key or "NAME" for group in groups if group.min_size is None):
+    unknown = sorted(group.key or "NAME" for group in groups if group.min_size is None)
+    if unknown and (is_complete or not any(group.name for group in groups)):
         option = Mention("node_groups", f"{unknown[0]}:MIN:MAX")
         yield Caveat.not_checked("group-minimum", "the minimum sizes of node groups (", option, ")")
+    elif unknown:
+        text = f"The minimum size of node group {list_some(unknown)} is unknown, and may keep nodes. "
+        yield Caveat.unknown("group-minimum", text, instruct("node_groups", f"{unknown[0]}:MIN:MAX"), ".")
+    for group in sorted(groups, key=lambda group: group.key):
+        yield from judge_status_age(group)
     flags, nodes = Flags(rules.state), [node for group in groups for node in group.nodes if node.name in removed]
     names = [f"--{name}" for name in flags.list_variables("scale-down", "skip")]
     names += ["--min-replica-count"] * (flags.read_number("min-replica-count", 0) > 1)

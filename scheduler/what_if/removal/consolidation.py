@@ -10,7 +10,7 @@ from itertools import zip_longest
 
 from scheduler.analysis.autoscaling.refusals import describe_refusals
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules, group_by_pool
-from scheduler.analysis.caveats import Mention
+from scheduler.analysis.caveats import Caveat, Mention, instruct
 from scheduler.engine.autoscalers.karpenter.instance_types import find_instance_types, find_price
 from scheduler.engine.autoscalers.karpenter.machines import Machine, list_machines
 from scheduler.engine.autoscalers.karpenter.node_pools import list_pools
@@ -300,13 +300,14 @@ class Consolidation:
             if refusal.is_unchecked:
                 plan.kept[node.name] = f"Karpenter does not remove it without a replacement: {cause}."
                 text = "replacement by cheaper nodes, which needs NodePools and prices ("
-                plan.leave_unchecked("no-prices", text, Mention("instance_types"), ")")
+                plan.caveats.append(Caveat.not_checked("no-prices", text, Mention("instance_types"), ")"))
             else:
                 plan.keep(node.name, cause)
         else:
             plan.kept[node.name] = f"It was not checked within {MAX_SIMULATIONS:,} simulations of Karpenter."
         if self._simulations >= MAX_SIMULATIONS:
-            plan.leave_unchecked("simulation-limit", f"what Karpenter removes after {MAX_SIMULATIONS:,} simulations")
+            text = f"Karpenter may remove more than {MAX_SIMULATIONS:,} simulations show. To ask about fewer nodes, "
+            plan.caveats.append(Caveat.unknown("simulation-limit", text, instruct("selector", "K=V"), "."))
 
     def _describe_need(self, node: Candidate, refusal: _Refusal) -> str:
         pods = [self._state.pods[key] for claim in refusal.new_nodes for key in claim.pods]

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from scheduler.analysis.caveats import Caveat, TextPart
+from scheduler.analysis.caveats import Caveat
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import EXPENDABLE_BELOW
 from scheduler.engine.formatting import capitalize, list_some
 from scheduler.engine.objects import ObjectKey
@@ -39,16 +39,11 @@ class Plan:
     disruptions: list[Disruption] = field(default_factory=list)
     kept: dict[str, str] = field(default_factory=dict)
     warned: set[str] = field(default_factory=set)
-    not_checked: list[str] = field(default_factory=list)
     caveats: list[Caveat] = field(default_factory=list)
     undrainable: set[str] = field(default_factory=set)
     cutoff: int = EXPENDABLE_BELOW
     # The kept nodes that were judged after other removals, each with its clause. They may go if those are given up.
     crowded_out: dict[str, str] = field(default_factory=dict)
-
-    def leave_unchecked(self, code: str, *parts: TextPart) -> None:
-        self.caveats.append(Caveat.not_checked(code, *parts))
-        self.not_checked.append(self.caveats[-1].text)
 
     def keep(self, name: str, rule: str) -> None:
         """Note the rule, a clause, by which the node's owner keeps it."""

@@ -3,7 +3,7 @@
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
 from scheduler.engine.autoscalers.cluster_autoscaler.idle_nodes import list_blocked_groups, list_idle_nodes
 from scheduler.engine.autoscalers.cluster_autoscaler.node_group_sizes import are_all_groups_listed
-from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import detect_cluster_autoscaler
+from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import NodeGroup, detect_cluster_autoscaler
 from scheduler.engine.autoscalers.cluster_autoscaler.plan import (
     explain_ignored,
     find_standstill,
@@ -11,7 +11,7 @@ from scheduler.engine.autoscalers.cluster_autoscaler.plan import (
     plan_scale_up,
 )
 from scheduler.engine.autoscalers.cluster_autoscaler.verdicts import GroupPlan, GroupVerdict
-from scheduler.engine.autoscalers.presence import is_unavailable
+from scheduler.engine.autoscalers.presence import READ_AGAIN, is_unavailable
 from scheduler.engine.cluster.pod_groups import leave_group
 from scheduler.engine.framework.node_labels import HOSTNAME
 from scheduler.engine.objects import Pod
@@ -37,6 +37,8 @@ def doubt_refusal(state: SimulationState, pod: Pod, plan: GroupPlan | None = Non
     flags = Flags(state)
     if flags.are_masked and pod.priority < flags.cutoff:
         return _MASKED
+    if flags.are_hidden and pod.priority < flags.cutoff:
+        return f"cluster-autoscaler's flags were redacted, and might let it add a node. {READ_AGAIN}"
     plan = plan or plan_scale_up(state, [pod])
     if (verdict := plan.verdicts.get(pod.key)) and verdict.code != "refused":
         return ""
@@ -71,6 +73,8 @@ def _doubt_group(answer: GroupVerdict) -> str:
         return f"No node is known to belong to group {group.key}, so a new one might take it."
     if answer.code == "backoff" and (status is None or status.is_success):
         return f"Node group {group.key} is tried again after its backoff, and the cloud may then supply a node."
+    if answer.code == "max-size" and group.stale_since and (status is None or status.is_success):
+        return describe_old_status(group)
     if answer.code != "filter" or status is None:
         return ""
     if status.plugin == "NodeResourcesFit" and len({node.labels.get(INSTANCE_TYPE) for node in group.nodes}) > 1:
@@ -78,6 +82,10 @@ def _doubt_group(answer: GroupVerdict) -> str:
     if status.plugin in _ZONAL_FILTERS and group.label in PER_ZONE_LABELS and group.source != "status":
         return f"Node pool {group.name} may also span a zone in which it has no node."
     return ""
+
+
+def describe_old_status(group: NodeGroup) -> str:
+    return f"The sizes of node group {group.key} are from {group.stale_since}, when cluster-autoscaler last reported."
 
 
 def is_beyond_help(state: SimulationState, pod: Pod) -> bool:

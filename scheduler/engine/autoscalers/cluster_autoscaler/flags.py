@@ -5,11 +5,13 @@ from collections import defaultdict
 from collections.abc import Iterator
 from functools import cached_property
 
-from scheduler.engine.autoscalers.presence import list_own_containers, list_own_pods
+from scheduler.engine.autoscalers.presence import FLAGS_ANNOTATION, has_lost_flags, list_own_containers, list_own_pods
 from scheduler.engine.clock import duration_us
+from scheduler.engine.objects import Workload
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.placeholders import PublicPart, is_placeholder, reveal_public_parts
 from scheduler.engine.objects.providers import Provider, identify_host
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER
@@ -20,7 +22,7 @@ CUTOFF = "expendable-pods-priority-cutoff"
 _FLAG = re.compile(r"(?<![^\s\"'])--([a-z-]+)(?:(?:=| (?!--|\\))[\"']?([^\s\"';]*))?")
 _NUMBER = re.compile(r"-?(?:[0-9]{1,15}\.?[0-9]{0,9}|\.[0-9]{1,9})")
 _RANGE = re.compile(r"([0-9]{1,15}):([0-9]{1,15})")
-# Masking keeps these, so every flag whose value is read must be listed.
+# Masking and redaction keep these, so every flag whose value is read must be listed.
 _SIMULATED = frozenset(
     f"""
     nodes max-nodes-total cores-total memory-total expander {CUTOFF}
@@ -36,7 +38,7 @@ _SIMULATED = frozenset(
     """.split()
 )
 _READ_WITHOUT_VALUE = ("gpu-total", "node-group-auto-discovery")
-_ANY_FLAG = "--masked="  # tells a Deployment that has flags from a redacted one
+_ANY_FLAG = "--masked="  # stands for the flags that are not public
 
 
 class Flags:
@@ -44,17 +46,17 @@ class Flags:
 
     def __init__(self, state: SimulationState) -> None:
         self._state = state
-        self._containers = [container for _, container in list_own_containers(state, CLUSTER_AUTOSCALER)]
-        parts = (_read_words(container, key) for container in self._containers for key in ("command", "args"))
-        self.command_line = " ".join(filter(None, parts))
+        self._own = list(list_own_containers(state, CLUSTER_AUTOSCALER))
+        self._containers = [container for _, container in self._own]
+        self.command_line = " ".join(filter(None, (_read_command_line(*own) for own in self._own)))
         self.given = defaultdict[str, list[str]](list)
         for name, value in _FLAG.findall(self.command_line):
             self.given[name].append(value)
 
     @property
     def are_hidden(self) -> bool:
-        """Whether the input has the Deployment without its arguments, as after redaction."""
-        return bool(self._containers) and not self.given
+        """Whether a redaction has dropped even the simulated ones, as in data of earlier releases."""
+        return not self.given and any(has_lost_flags(self._state, deployment) for deployment, _ in self._own)
 
     @property
     def are_masked(self) -> bool:
@@ -106,6 +108,14 @@ class Flags:
         """Return the simulated flags that start with one of these texts, and whose values come from the environment."""
         names = (name for name in self.given if name in _SIMULATED and name.startswith(prefixes))
         return [name for name in names if "$" in self.read_text(name)]
+
+
+def _read_command_line(deployment: Workload, container: Manifest) -> str:
+    """Return the container's command and arguments, after the flags that redaction kept of those that it dropped."""
+    words = f"{_read_words(container, 'command')} {_read_words(container, 'args')}".strip()
+    if FLAGS_ANNOTATION in deployment.annotations and (not words or MASK in words):
+        return f"{deployment.annotations[FLAGS_ANNOTATION]} {words}".strip()
+    return words
 
 
 def _read_words(container: Manifest, key: str) -> str:

@@ -37,13 +37,20 @@ class SizeReport(NamedTuple):
     max_size: int
     size: int | None = None
     failure: str = ""
+    stale_since: str = ""
 
 
 def list_size_reports(state: SimulationState) -> list[list[SizeReport]]:
     """Return the reports of each source, the most trusted first. A source reports each name once."""
     declared = [
         SizeReport(
-            size.name, "status" if size.source else "setting", size.min_size, size.max_size, size.size, size.failure
+            size.name,
+            "status" if size.source else "setting",
+            size.min_size,
+            size.max_size,
+            size.size,
+            size.failure,
+            size.stale_since,
         )
         for size in state.settings.get_autoscaling().node_groups
     ]

@@ -52,6 +52,7 @@ class NodeGroup:
     `label` is the label whose value is `name`, if any. `zone` is set for each part of a GKE pool with several zones.
     The sizes are None if unknown. `source` says where they come from, and `reported_as` is the group's name there.
     `failure` is why the group is backed off, if it is. `described` are the new nodes that a user has described.
+    `stale_since` is the time of the status that gave the sizes, if that is old.
     """
 
     name: str
@@ -65,6 +66,7 @@ class NodeGroup:
     is_autoscaled: bool = False
     failure: str = ""
     described: tuple[Node, ...] = ()
+    stale_since: str = ""
 
     @property
     def key(self) -> str:
@@ -216,7 +218,8 @@ def _apply_reports(groups: list[NodeGroup], reports: Sequence[SizeReport]) -> li
             groups[index] = group if group.source else _set_sizes(group, report)
     for index, group in enumerate(groups):
         if is_complete and not group.source and group.label in ("", *PROVIDER_LABELS):
-            groups[index] = replace(group, min_size=len(group.nodes), max_size=len(group.nodes), source="status")
+            size, since = len(group.nodes), reports[0].stale_since
+            groups[index] = replace(group, min_size=size, max_size=size, source="status", stale_since=since)
     return groups
 
 
@@ -228,6 +231,7 @@ def _set_sizes(group: NodeGroup, report: SizeReport) -> NodeGroup:
         source=report.source,
         reported_as=report.name,
         is_autoscaled=True,
+        stale_since=report.stale_since,
     )
 
 

@@ -16,7 +16,7 @@ from scheduler.engine.autoscalers.karpenter.pools import check_pool, measure_lim
 from scheduler.engine.autoscalers.karpenter.results import Limit, Options, Round
 from scheduler.engine.autoscalers.karpenter.round import run_round
 from scheduler.engine.autoscalers.karpenter.volumes import list_alternatives
-from scheduler.engine.autoscalers.presence import list_own_containers
+from scheduler.engine.autoscalers.presence import FLAGS_ANNOTATION, has_lost_flags, list_own_containers
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cycle.schedule_one import NO_NODES
 from scheduler.engine.objects import Pod, PodCondition
@@ -24,6 +24,7 @@ from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.karpenter import InstanceType, NodePool
 from scheduler.engine.objects.placeholders import PublicPart, is_placeholder, reveal_public_parts
 from scheduler.engine.objects.pods import is_active, is_static
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.queue.entry import BACKOFF, UNSCHEDULABLE
 from scheduler.engine.state.disruption import PodIndex
 from scheduler.engine.state.evictions import EvictionApi
@@ -84,8 +85,12 @@ def narrow_instance_types(
 
 def read_options(state: SimulationState) -> Options:
     """Return the flags in Karpenter's Deployment, from its arguments or its environment, or else the defaults."""
-    containers = (container for _, container in list_own_containers(state, KARPENTER))
-    text = " ".join(settings for container in containers for _, _, settings in find_public_options(container))
+    parts = []
+    for deployment, container in list_own_containers(state, KARPENTER):
+        parts += [settings for _, _, settings in find_public_options(container)]
+        if not _has_option_values(container):
+            parts.append(deployment.annotations.get(FLAGS_ANNOTATION, ""))
+    text = " ".join(parts)
     ignores_preferences, is_best_effort, spot_to_spot = (setting in text for setting in _SETTINGS)
     return Options(ignores_preferences, is_best_effort, spot_to_spot=spot_to_spot)
 
@@ -107,6 +112,22 @@ def _list_option_variables(container: Manifest) -> list[Manifest]:
     return [
         variable for variable in variables if isinstance(variable, dict) and variable.get("name") in _OPTION_VARIABLES
     ]
+
+
+def _has_option_values(container: Manifest) -> bool:
+    values = (container.get("args"), *(variable.get("value") for variable in _list_option_variables(container)))
+    return any(value and value not in (MASK, [MASK]) for value in values)
+
+
+def list_dropped_options(state: SimulationState) -> set[str]:
+    """Return the options whose values a redaction has dropped, as in data of earlier releases."""
+    return {
+        variable["name"]
+        for deployment, container in list_own_containers(state, KARPENTER)
+        if has_lost_flags(state, deployment) and not _has_option_values(container)
+        for variable in _list_option_variables(container)
+        if "valueFrom" not in variable
+    }
 
 
 def list_masked_options(state: SimulationState) -> set[str]:
