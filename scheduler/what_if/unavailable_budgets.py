@@ -7,18 +7,18 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
-from scheduler.engine.objects.base import get_key, get_nested, read_field
+from scheduler.engine.objects.base import get_key, get_nested, namespace_of, read_field
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import DELETION_CAUSE
 from scheduler.engine.state.listing import is_known
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.unavailable_budgets import (
     KIND,
+    RELATED_BUDGET,
     Counts,
     Operation,
     UnavailableBudget,
     UnavailableBudgets,
-    get_related_budget,
 )
 from scheduler.what_if.run import Run
 
@@ -37,8 +37,8 @@ def judge_unavailable_budgets(run: Run, source: SimulationState) -> Iterator[Cav
         if budget := after.find_protecting(pod, operation):
             budgets[budget.key] = budget
             requests[budget.key].append((pod, operation))
-        elif (name := get_related_budget(pod)) and _is_omitted(run.before, (KIND, get_key("Pod", pod)[1], name)):
-            yield Caveat.unknown("missing-kind", f"{KIND} {name} protects some of the pods, and is not in the input.")
+        elif _lacks_budget(run.before, pod):
+            yield Caveat.unknown("missing-kind", f"A {KIND} protects some of the pods, and is not in the input.")
     for key, budget in budgets.items():
         pod, operation = requests[key][0]
         if not budget.is_readable:
@@ -62,7 +62,7 @@ def _list_requests(run: Run) -> Iterator[tuple[Pod, Operation]]:
     has_budgets = any(run.after.objects(KIND))
     for key in run.deleted_seq:
         pod = run.before.pod(key)
-        if pod and (has_budgets or get_related_budget(pod)) and (operation := _name_removal(run, pod, drained)):
+        if pod and (has_budgets or _names_budget(pod)) and (operation := _name_removal(run, pod, drained)):
             yield pod, operation
     for key, pod in run.before.pods.items() if has_budgets else ():
         new = run.after.pod(key)
@@ -95,8 +95,13 @@ def _is_retried(run: Run, pod: Pod, operation: Operation) -> bool:
     return operation == "UPDATE" or (_get_cause(run, pod) in _RETRIED_CAUSES and not waits_for_all)
 
 
-def _is_omitted(state: SimulationState, key: ObjectKey) -> bool:
-    return state.cluster.get(*key) is None and not is_known(state, KIND)
+def _names_budget(pod: Pod) -> bool:
+    """Return whether OpenKruise has assigned the pod to a budget, whose name an earlier release may have redacted."""
+    return any(map(pod.annotations.get, RELATED_BUDGET))
+
+
+def _lacks_budget(state: SimulationState, pod: Pod) -> bool:
+    return _names_budget(pod) and not any(state.list_namespace(KIND, namespace_of(pod))) and not is_known(state, KIND)
 
 
 def _count_disputed(source: SimulationState, budget: UnavailableBudget) -> int:

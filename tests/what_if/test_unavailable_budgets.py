@@ -5,9 +5,10 @@ import pytest
 from scheduler.engine.commands import DrainNodes
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import REDUCED_ANNOTATION
+from scheduler.engine.objects.digests import REDACTED_VALUE
 from tests.manifests.anonymising import anonymise_input
 from tests.what_if.asking import ask, forecast, redact
-from tests.what_if.manifests import budget, deployment, node, rolling, running
+from tests.what_if.manifests import budget, deployment, node, rolling, running, workload
 
 TARGET = {"selector": None, "targetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}}
 OPERATIONS, RELATED = "kruise.io/pub-protect-operations", "kruise.io/related-pub"
@@ -101,13 +102,25 @@ def test_a_drain_that_ignores_budgets_meets_the_protection_against_deletions(ope
     assert bool(forecast(objects, DrainNodes(("n1",), ignore_budgets=True)).blockers) == (operations == "DELETE")
 
 
-def test_a_pod_that_names_an_absent_budget_leaves_the_drain_open():
-    assert list_doubts(drain(build_cluster(first=annotate({RELATED: "guard"})))) == ["missing-kind"]
+@pytest.mark.parametrize("name", ["guard", REDACTED_VALUE])
+def test_a_pod_that_names_an_absent_budget_leaves_the_drain_open(name):
+    assert list_doubts(drain(build_cluster(first=annotate({RELATED: name})))) == ["missing-kind"]
 
 
 def test_scale_down_keeps_the_nodes_of_protected_pods():
     assert ask(build_cluster(), "scale-down").nodes_removed
     assert not ask(build_cluster(build_budget(maxUnavailable=0)), "scale-down").nodes_removed
+
+
+@pytest.mark.parametrize(("allowed", "doubts"), [(0, ["unavailable-budget"]), (1, [])])
+def test_an_update_in_place_is_open_if_the_budget_allows_none(allowed, doubts):
+    fields = {"updateStrategy": {"type": "InPlaceIfPossible"}}
+    old, new = (
+        workload("CloneSet", "web", 2, image=image, fields=fields) | {"apiVersion": "apps.kruise.io/v1alpha1"}
+        for image in ("app:1", "app:2")
+    )
+    objects = [node("n1"), old, build_budget({OPERATIONS: "UPDATE"}, maxUnavailable=allowed)]
+    assert list_doubts(ask(objects, "apply", [new])) == doubts
 
 
 def test_an_outage_is_not_held():

@@ -129,7 +129,7 @@ class UnavailableBudgets:
         if not self._state.cluster.objects.get(KIND) or not self.may_be_protected(pod):
             return None
         budgets = self.list_budgets(namespace_of(pod))
-        if name := get_related_budget(pod):
+        if name := _get_related_budget(pod):
             budget = next((budget for budget in budgets if budget.name == name), None)
         else:
             budget = next((budget for budget in budgets if self._covers(budget, pod)), None)
@@ -208,7 +208,7 @@ class UnavailableBudgets:
         return replicas if isinstance(replicas, int) else 1 if key[0] in MANAGED else None
 
 
-def get_related_budget(pod: Pod) -> str:
+def _get_related_budget(pod: Pod) -> str:
     """Return the name of the budget to which OpenKruise has assigned the pod, or ""."""
     names = (pod.annotations.get(annotation) for annotation in RELATED_BUDGET)
     return next((name for name in names if name and name != REDACTED_VALUE), "")
