@@ -70,6 +70,7 @@ class Trait(Flag):
     NO_ROLLBACK = auto()  # the new revision is not at fault
     BLOCKS_DRAIN = auto()  # it keeps a pod from leaving its node
     PLACEMENT = auto()  # simulating the workload's placement explains it
+    ONE_NODE = auto()  # the replicas' rules, or the lack of any, explain why they share a node
     DEVIATION = auto()  # the workload runs, but not as its manifests ask
     NO_ROOM = auto()  # its pods compete for room, so a fix has to schedule them all
     MESSAGE = auto()  # its text has the scheduler's message
@@ -107,6 +108,8 @@ _PENDING = (
     CauseType("preempted", "In simulation, the pod is evicted to make room for a pending one."),
     CauseType("displaced", "The pod replaces one that was preempted, and finds no room.",
               search=SearchRole.DIRECT, traits=Trait.NO_ROOM | Trait.PREVENTION),
+    CauseType("overtaken", "The room that the pod lacks went to smaller or higher-priority pods created after it.",
+              search=SearchRole.DIRECT, traits=Trait.NO_ROOM | Trait.PREVENTION),
     CauseType("priority-unset", "The pod would preempt, but was stored without the value of its PriorityClass.",
               search=SearchRole.NEVER, traits=Trait.NO_PRIORITY),
     CauseType("extender", "The scheduler's message has a reason from an extender, or a plugin that is not simulated.",
@@ -138,6 +141,8 @@ _AUTOSCALERS = (
               Precedence.SUPPLY, SearchRole.POOLS),
     CauseType("scale-up-failed", "A new node does not launch, register or initialize, or a group cannot grow for now.",
               Precedence.SUPPLY),
+    CauseType("scale-up-useless", "A node is starting for the pod, but the ready nodes of its type cannot take it.",
+              Precedence.SUPPLY),
     CauseType("scale-up-unknown", "The input does not show whether a node will come, or why none has come.",
               Precedence.SUPPLY, SearchRole.POOLS, traits=Trait.UNSURE),
     CauseType("autoscaler-stopped", "The autoscaler that might add a node for the pod is not running.",
@@ -149,6 +154,8 @@ _AUTOSCALERS = (
 )
 _ASSIGNED = (
     CauseType("crash", "A container has failed, or keeps exiting and being restarted.", search=SearchRole.NEVER),
+    CauseType("node-restarted", "A node's containers ended together, as when the node or its runtime restarts.",
+              search=SearchRole.NEVER),
     CauseType("out-of-memory", "A container was killed for lack of memory (OOMKilled).", search=SearchRole.NEVER),
     CauseType("probe", "A container fails a liveness, startup or readiness probe.", search=SearchRole.NEVER),
     CauseType("init", "An init container has not finished, and the pod reports no failure.", search=SearchRole.NEVER),
@@ -203,7 +210,7 @@ _NODES = (
     CauseType("node-missing", "A pod's node is not in the input.", search=SearchRole.NEVER),
     CauseType("node-cordoned", "A node is cordoned.", Precedence.REMOVAL),
     CauseType("node-removal", "A node is being deleted, or is tainted for removal.", Precedence.REMOVAL),
-    CauseType("budget", "A PodDisruptionBudget refuses the eviction of a pod whose node is cordoned or being removed.",
+    CauseType("budget", "A disruption budget refuses the eviction of a pod whose node is cordoned or being removed.",
               search=SearchRole.NEVER, trial=Trial.DRAIN, traits=Trait.BLOCKS_DRAIN),
     CauseType("overlapping-budgets", "A pod cannot be evicted, because several PodDisruptionBudgets select it.",
               search=SearchRole.NEVER, traits=Trait.BLOCKS_DRAIN),
@@ -258,7 +265,7 @@ _NOTES = (
     CauseType("unrequested-usage", "Pods use at least 80% of a node's CPU or memory, but request at most half."),
     CauseType("idle-selector", "A workload's spread or anti-affinity rule selects no pod.", trial=Trial.SPREAD),
     CauseType("one-node", "All replicas of a workload share a node, although they also select another.",
-              trial=Trial.SPREAD),
+              trial=Trial.SPREAD, traits=Trait.ONE_NODE),
     CauseType("reserved", "A UnitedDeployment keeps Pending pods in a full subset, and has substitutes in others."),
     CauseType("ignored-field", "A UnitedDeployment sets a field that its controller ignores.",
               traits=Trait.DEVIATION),

@@ -34,7 +34,8 @@ _WORDINGS = {  # in the order in which the default profile has run its filters s
         "does|do not match the addedAffinity of its scheduler profile", "That rule is in the scheduler's configuration."
     ),
     ReasonCode.HOST_PORT: _Wording(
-        "has|have its host port in use", "Only one pod on a node can use a host port, also through hostNetwork."
+        "has|have a pod that uses the same host port",
+        "Only one pod on a node can use a host port, also through hostNetwork.",
     ),
     ReasonCode.INSUFFICIENT_RESOURCE: _Wording("lacks|lack", "Requests count, not usage, so an idle node can be full."),
     ReasonCode.TOO_MANY_PODS: _Wording(

@@ -190,13 +190,14 @@ SIGNATURES = (
     ),
     Signature(
         "image-denied",
-        _PULL + "(?:unauthorized|access denied|no basic auth|forbidden|failed to authorize|denied:)",
+        _PULL + "(?:unauthorized|access denied|no basic auth|forbidden|failed to authorize|denied:|"
+        "authentication required|insufficient_scope)",
         "is refused by its image's registry",
         "Check the repository's name, and that the pod's imagePullSecrets or the node's role may read it.",
     ),
     Signature(
         "image-not-found",
-        _PULL + r"(?:: not found|manifest unknown|manifest for \S+ not found|NotFound)",
+        r"manifest[ _]unknown|manifest for \S+ not found|" + _PULL + "(?:: not found|NotFound|name[ _]unknown)",
         "has an image that does not exist",
         "Correct the image's name or tag, or push it.",
     ),
@@ -215,7 +216,8 @@ SIGNATURES = (
     ),
     Signature(
         "image-network",
-        _PULL + "(?:no such host|i/o timeout|connection refused|network is unreachable)",
+        _PULL + "(?:no such host|i/o timeout|connection refused|network is unreachable|no route to host|"
+        "server misbehaving|TLS handshake timeout|while waiting for connection)",
         "cannot reach its image's registry",
         "Check the registry's name, and the nodes' DNS, proxy and egress rules.",
     ),

@@ -4,6 +4,7 @@ from scheduler.analysis.causes import Link, RootCause, format_key
 from scheduler.analysis.evidence import Evidence, get_created_us
 from scheduler.analysis.message_reading import NEXT_STEP, PodMessage, read_message
 from scheduler.analysis.reported import Report
+from scheduler.diagnosis.pod_comparison import compare_with_pods
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Pod
 from scheduler.engine.state.listing import omits_nodes
@@ -17,15 +18,17 @@ def trace_absent_nodes(evidence: Evidence, pod: Pod, failure: Report) -> RootCau
     details = join_sentences(reading.preemption and f"Preemption: {reading.preemption}", *reading.limits)
     is_alone = owner not in evidence.workloads or len(evidence.workloads[owner].pending) == 1
     pods = f"Pod `{pod.key}`" if is_alone else f"Pods of {format_key(owner)}"
+    facts = list(compare_with_pods(evidence, pod, failure))
+    source = f"Only the scheduler's message {'and the pods were' if facts else 'was'} read."
     predicate = "cannot be scheduled, and the input has no nodes"
     return RootCause(
-        join_sentences(reading.cause, reading.meaning),
+        join_sentences(reading.cause, *facts, reading.meaning),
         NEXT_STEP,
         code="nodes-absent",
         subject=owner,
         title=f"{pods} {predicate}",
         predicate=predicate,
-        path=(Link(join_sentences("Only the scheduler's message was read.", details)),),
+        path=(Link(join_sentences(source, details)),),
         since_us=get_created_us(pod),
         variant=reading.cause,
     )

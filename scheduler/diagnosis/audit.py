@@ -262,7 +262,8 @@ def _list_workload_symptoms(
 def _list_object_symptoms(evidence: Evidence, known: list[Symptom]) -> Iterator[Symptom]:
     """Yield the nodes, claims, custom resources and other objects that have a shortfall of their own.
 
-    A custom resource is left out if it only echoes the symptom of a pod that it owns.
+    A custom resource is left out if it only echoes the symptom of a pod that it owns, and a node on its way if that
+    is part of why something is stuck.
     """
     state = evidence.state
     explained = {
@@ -271,6 +272,8 @@ def _list_object_symptoms(evidence: Evidence, known: list[Symptom]) -> Iterator[
         if symptom.cause.progress.is_problem or (symptom.problem and symptom.cause.progress is Progress.WAITING)
         for owner in _list_involved(evidence, symptom)
     }
+    stuck = (symptom.cause for symptom in known if symptom.cause.progress is Progress.STUCK)
+    blamed = {link.subject for cause in stuck for link in cause.path}
     for kind in state.cluster.objects:
         for value in state.cluster.select(kind, may_fall_short) if kind not in ("Pod", "Event") else ():
             key = identify(kind, value)
@@ -281,7 +284,7 @@ def _list_object_symptoms(evidence: Evidence, known: list[Symptom]) -> Iterator[
             ):
                 continue
             cause = evidence.follow(key) if key not in evidence.workloads else trace_object(evidence, key, value)
-            if cause:
+            if cause and not (cause.has(Trait.NODE_COMING) and cause.subject in blamed):
                 yield Symptom(get_subject(key, value) if isinstance(value, Opaque) else key, cause)
 
 

@@ -24,6 +24,7 @@ from scheduler.analysis.reported import (
 from scheduler.analysis.signatures import match_signature
 from scheduler.diagnosis.exits import Exit, estimate_loop_start, find_crash, list_exits, list_statuses, trace_exit
 from scheduler.diagnosis.messages import describe_report, trace_message
+from scheduler.diagnosis.node_restarts import trace_node_restart
 from scheduler.diagnosis.nodes import trace_health, trace_missing_node
 from scheduler.diagnosis.volumes import trace_attachments, trace_claims
 from scheduler.engine.clock import parse_time
@@ -107,6 +108,8 @@ def _trace_crash(
     evidence: Evidence, pod: Pod, last: Exit | None, events: list[Report], backoff: Report | None = None
 ) -> RootCause:
     """Trace an exit, and date its loop. Readiness alone cannot, because each restart can make the pod ready."""
+    if last and (restart := trace_node_restart(evidence, pod, last, events)):
+        return restart
     cause = trace_exit(evidence, pod, last, events, backoff)
     loop_us = estimate_loop_start(evidence, pod, last, is_backed_off=backoff is not None) if last else None
     failure_us = _date_failure(pod)

@@ -27,7 +27,7 @@ def advise_on_default_requests(evidence: Evidence, pod: Pod, conflict: Conflict,
     if not running and not _has_any_free(state, conflict):
         return cause
     waiting = evidence.remember(("only limits", resource), lambda: _list_waiting(evidence, resource))
-    names = list_some(map(format_key, dict.fromkeys((evidence.find_owner(pod), *waiting, *running))))
+    names = list_some(map(format_key, dict.fromkeys((evidence.find_owner(pod), *waiting, *sorted(running)))))
     title = f"Set {resource} requests below the limits, near the real usage, in {names}"
     remedy = Remedy(title, "medium", ("Only the request is reserved for a pod.",))
     return replace(cause, remedies=(remedy,), recheck=partial(_describe_still_waiting, waiting))
@@ -48,7 +48,7 @@ def _list_waiting(evidence: Evidence, resource: str) -> list[ObjectKey]:
     """Return the workloads that set only a limit for the resource, and have a pod that waits for it."""
     state, waiting = evidence.state, []
     pods = {evidence.find_owner(pod): pod for pod in list_pending_pods(state) if _sets_only_limit(state, pod, resource)}
-    for owner, pod in islice(pods.items(), _MAX_WORKLOADS):
+    for owner, pod in islice(sorted(pods.items()), _MAX_WORKLOADS):
         blocker = find_blocker(state.new_cycle(pod, all_nodes=True).run_filters())
         if blocker and blocker.constraint.reason.resource == resource:
             waiting.append(owner)

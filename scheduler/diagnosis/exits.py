@@ -103,6 +103,12 @@ def _is_rare(evidence: Evidence, pod: Pod, last: Exit) -> bool:
     return last.restarts > 0 and not evidence.is_recent(find_start_us(pod), last.restarts * _RARE_INTERVAL_US)
 
 
+def find_fatal_probe(events: list[Report]) -> Report | None:
+    """Return the failure of a probe that makes the kubelet restart a container."""
+    failures = (event for event in events if event.reason == "Unhealthy")
+    return next((event for event in failures if not event.message.startswith("Readiness")), None)
+
+
 def trace_exit(
     evidence: Evidence, pod: Pod, found: Exit | None, events: list[Report], state: Report | None = None
 ) -> RootCause:
@@ -130,9 +136,7 @@ def trace_exit(
         signature, path = match[0], (Link(text, subject=get_key("Pod", pod)),)
         cause = cause.replace_predicate(signature.summary).expand_title()
         return replace(cause, advice=signature.advice, code=signature.code, path=path)
-    probe = next(
-        (event for event in events if event.reason == "Unhealthy" and not event.message.startswith("Readiness")), None
-    )
+    probe = find_fatal_probe(events)
     if probe and (found is None or found.code in (0, 2, 137, 143)):
         is_starting = probe.message.startswith("Startup")
         timing = "its failureThreshold" if is_starting else "how long it allows for an answer and for the start"

@@ -426,6 +426,7 @@ def _merge_groups(groups: list[list[Symptom]], now_us: int) -> Finding:
     if len(groups) == 1:
         return finding
     others = [members[0].cause for members in groups if members[0].cause.subject != finding.cause.subject]
+    others.sort(key=lambda cause: cause.subject)
     is_few = len(groups) <= _MAX_SEPARATE
     names = list_names(cause.subject[2] for cause in others) if is_few else count(len(groups) - 1, "other")
     finding = finding.replace_remedies(extend_remedies(finding.cause, others))

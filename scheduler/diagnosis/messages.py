@@ -21,7 +21,8 @@ _FAILED_MOUNT, _FAILED_ATTACH = classify_event("FailedMount"), classify_event("F
 def trace_message(evidence: Evidence, pod: Pod, report: Report, known: KnownReason, *more: Report) -> RootCause:
     """Return the cause that a report about a pod shows. `more` has other reports that may hold its details."""
     for candidate in (report, *more):
-        if match := match_signature(candidate.message):
+        is_pull = candidate.reason == "ErrImagePull"  # its message is the runtime's, which need not say so
+        if match := match_signature(f"pull: {candidate.message}" if is_pull else candidate.message):
             return _trace_signature(evidence, pod, candidate, *match)
     detailed = max((report, *more), key=lambda candidate: len(candidate.message))
     subject = ("Node", "", pod.node_name) if known.scope == "node" else evidence.find_owner(pod)

@@ -36,6 +36,7 @@ from scheduler.diagnosis.node_claims import (
     trace_pool,
 )
 from scheduler.diagnosis.pool_refusals import describe_obstacle
+from scheduler.diagnosis.useless_nodes import trace_useless_node
 from scheduler.engine.autoscalers.cluster_autoscaler.node_group_sizes import name_total_limit
 from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import list_workers
 from scheduler.engine.autoscalers.karpenter.lifecycle import FOR_PODS
@@ -157,6 +158,8 @@ def _trace_claim_of(evidence: Evidence, pod: Pod, name: str) -> RootCause | None
     """Return the state of the pod's NodeClaim. A new one is no comfort to a pod that has outlasted several."""
     cause, since_us = trace_node_claim(evidence, name), _find_waiting_since(pod)
     claim = evidence.state.cluster.get(*cause.subject) if cause and not cause.progress.is_problem else None
+    if cause and claim and FOR_PODS not in claim.annotations and (useless := trace_useless_node(evidence, pod, name)):
+        return useless.prepend(*cause.chain)
     is_old = is_from_cluster(pod) and since_us is not None and not evidence.is_recent(since_us, REPEATED_US)
     if not (cause and claim and is_old) or FOR_PODS in claim.annotations:
         return cause

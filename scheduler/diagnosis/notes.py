@@ -15,10 +15,12 @@ from scheduler.analysis.cause_codes import Trait, Trial
 from scheduler.analysis.causes import Link, RootCause, build_note, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, quote
 from scheduler.analysis.placement.closed_domains import explain_closed_domains, read_allowed_skews
+from scheduler.analysis.placement.patterns import find_packing_plugin
+from scheduler.analysis.placement.rules import NO_POD_THERE, describe_missing_label
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.placement.usage import find_hidden_loads
 from scheduler.analysis.placement.workload_spreads import count_spreads
-from scheduler.analysis.placement.workloads import explain_workload_placement
+from scheduler.analysis.placement.workloads import describe_separating_rules, explain_workload_placement
 from scheduler.analysis.podium_commands import suggest_command, suggest_explain
 from scheduler.analysis.spread import count_by_domain, measure_skew
 from scheduler.analysis.subsets import list_parts, split_by_subset
@@ -35,10 +37,11 @@ from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, Pod, PodDisruptionBudget, Taint, Workload
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.workloads import CronJob
+from scheduler.engine.plugins.pod_topology_spread.constraints import HARD
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import KIND, PodIndex, compute_all_statuses
 from scheduler.engine.state.listing import is_hand_written, is_known
-from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.state.objects import has_matching_profile, list_nodes
 from scheduler.fixes.budgets import read_budget_counts
 
 _MAX_EXPLAINED = 3
@@ -89,9 +92,31 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
                 for text in (group.text, *(party.text for party in group.parties[:1]))
             )
             note = note.prepend(Link(join_sentences(*placement.texts, *reasons), "simulated", key))
+        if note.has(Trait.ONE_NODE):
+            note = _explain_single_node(evidence, summary, note, nodes, in_full=explained[note.code] <= _MAX_EXPLAINED)
         if note.type.trial is Trial.SPREAD and explained[note.code] <= _MAX_EXPLAINED:
             note = _add_closed_domains(evidence, summary, note)
         yield note
+
+
+def _explain_single_node(
+    evidence: Evidence, summary: WorkloadSummary, note: RootCause, nodes: list[Node], *, in_full: bool
+) -> RootCause:
+    """Add why neither the replicas' own rules nor the default scores have kept them apart."""
+    state, pod = cast(Simulation, evidence.state), evidence.state.adapt_pod(summary.pods[0])
+    if has_matching_profile(state, pod) and find_packing_plugin(state.get_profile(pod)):
+        note = note.extend_text("Its scheduler profile prefers full nodes.")
+    elif not read_allowed_skews(pod):
+        return note.extend_text("By default, spreading is one score among several, and nothing moves running pods.")
+    if not (in_full and read_allowed_skews(pod)):
+        return note
+    affinity = RequiredNodeAffinity.of(pod)
+    selected = [node for node in nodes if affinity.matches(node.name, node.labels) and not node.taints]
+    for rule in pod.spec.topology_spread_constraints or ():
+        bare = sorted(node.name for node in selected if rule.topology_key not in node.labels)
+        if bare and rule.when_unsatisfiable == HARD and pod.node_name not in bare:
+            note = note.extend_text(f"{describe_missing_label(bare, rule.topology_key, NO_POD_THERE)}.")
+    return note.extend_text(*describe_separating_rules(state, summary.pods))
 
 
 def _add_closed_domains(evidence: Evidence, summary: WorkloadSummary, note: RootCause) -> RootCause:
@@ -169,10 +194,7 @@ def _check_single_node(evidence: Evidence, summary: WorkloadSummary, nodes: list
     others = (node for node in nodes if node.name != pod.node_name and not (node.taints or node.spec.unschedulable))
     if not any(affinity.matches(node.name, node.labels) for node in others):
         return None
-    text = (
-        f"Its {count(len(summary.pods), 'pod is', 'pods are')} on `{pod.node_name}`. By default, spreading is one "
-        "score among several, and nothing moves running pods."
-    )
+    text = f"Its {count(len(summary.pods), 'pod is', 'pods are')} on `{pod.node_name}`."
     return build_note("one-node", summary.key, "has all its replicas on one node", text, _advise_trial(pod))
 
 

@@ -18,10 +18,12 @@ from scheduler.analysis.reported import Report
 from scheduler.diagnosis.components import find_running_pod
 from scheduler.diagnosis.custom_resources import QUEUE_LABEL, trace_holders
 from scheduler.diagnosis.default_requests import advise_on_default_requests
+from scheduler.diagnosis.injections import find_injection
 from scheduler.diagnosis.nodes import trace_unavailable
 from scheduler.diagnosis.ranking import NODE_STATE_REASONS, find_lead, order_causes
 from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
 from scheduler.diagnosis.volumes import advise_on_absent_class, advise_on_capacity, explain_separated_volumes
+from scheduler.diagnosis.workload_spreads import trace_assignment
 from scheduler.engine.admission.new_pods import LIMIT_RANGER
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -178,7 +180,7 @@ def _trace_template(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> 
     if stale:
         yield stale
     elif not key[0].endswith(("StatefulSet", "DaemonSet")) or not count_outdated(key, workload):
-        yield _trace_mutation(evidence, pod, differences, conflict)
+        yield _trace_mutation(evidence, pod, plain, differences, conflict)
 
 
 def _trace_oversized_request(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> Iterator[RootCause]:
@@ -253,8 +255,10 @@ def _list_differences(pod: Pod, plain: Pod) -> dict[str, str]:
     return differences
 
 
-def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], conflict: Conflict | None) -> RootCause:
-    """`conflict` says why no node suits the changed pod. Workloads that get the same selection share a finding."""
+def _trace_mutation(
+    evidence: Evidence, pod: Pod, plain: Pod, differences: dict[str, str], conflict: Conflict | None
+) -> RootCause:
+    """Return the cause for a pod that would fit as `plain`. Workloads that get the same selection share a finding."""
     owner, annotations = evidence.find_owner(pod), pod.annotations
     namespace = evidence.state.cluster.get("Namespace", "", pod.namespace)
     subject, source, advice = (
@@ -274,10 +278,14 @@ def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], c
     elif LIMIT_RANGER in annotations and (ranges := evidence.state.list_namespace("LimitRange", pod.namespace)):
         subject, source = get_key("LimitRange", ranges[0]), f"the defaults of LimitRange `{ranges[0].name}`"
         advice = "Check those defaults, which apply because the manifest has no such requests."
+    elif injection := find_injection(evidence.state, pod, plain, differences):
+        source, advice = injection
     added = join_words([f"{part} {value}".rstrip() for part, value in differences.items()])
     obstacle, selection = (conflict.text, conflict.blocker.qualifier) if conflict else ("", "")
     is_named = set(differences.values()) <= {"", selection}
     parts = join_words(list(differences)) if is_named else added
+    if "node affinity" in differences and (assigned := trace_assignment(evidence, pod, parts, obstacle)):
+        return assigned
     text = join_sentences(f"It would fit as its template has it. Its {parts} came from {source}.", obstacle)
     is_selection = all(differences.values())
     pods = "pods" if is_selection or subject != owner else f"the pods of {format_key(owner)}"

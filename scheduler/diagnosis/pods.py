@@ -47,6 +47,7 @@ from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
 from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
 from scheduler.diagnosis.objects import trace_object
 from scheduler.diagnosis.omissions import ask_for_kinds, trace_omission
+from scheduler.diagnosis.overtaking import trace_overtaking
 from scheduler.diagnosis.pending import (
     choose_cause,
     leave_to_own_scheduler,
@@ -548,6 +549,8 @@ class Diagnoser:
             causes = [dispute, *causes] if dispute.has(Trait.FOREIGN) else causes or [dispute]
         elif found.conflict and (displacement := trace_displacement(evidence, pod, found.conflict)):
             causes.append(displacement)
+        elif failure and found.conflict and not causes:
+            causes += filter(None, [trace_overtaking(evidence, pod, found.conflict)])
         is_held = any(cause.has(Trait.HOLDS_POD) for cause in causes)
         untried = None if failure or find_condition(pod, "PodScheduled") else trace_untried(evidence, pod)
         is_unanswered = not failure and (untried is not None or not has_matching_profile(self.state, pod))

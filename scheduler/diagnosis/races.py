@@ -72,6 +72,6 @@ def mention_rivals(evidence: Evidence, run: DryRun, pod: Pod, diagnosis: Diagnos
     )
     if not rivals:
         return diagnosis
-    owners = dict.fromkeys(find_top_owner(after, get_key("Pod", rival)) for rival in rivals)
+    owners = sorted({find_top_owner(after, get_key("Pod", rival)) for rival in rivals})
     loss = f"The room that it needs probably goes to {list_some(map(format_key, owners), 2)}."
     return replace(diagnosis, cause=cause.extend_text(loss))

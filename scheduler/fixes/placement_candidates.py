@@ -11,7 +11,7 @@ import msgspec
 from scheduler.analysis.placement.history import list_rules_across_revisions
 from scheduler.analysis.placement.negations import Negation
 from scheduler.analysis.placement.patterns import NODE_AFFINITY_PLUGINS, POD_AFFINITY_PLUGINS, SPREAD_PLUGINS, Pattern
-from scheduler.analysis.placement.rules import IdleRule, MissingLabel, Rule, measure_breach
+from scheduler.analysis.placement.rules import IdleRule, MissingLabel, Rule, list_rules, measure_breach
 from scheduler.analysis.placement.selectors import list_unused_labels
 from scheduler.analysis.workloads import get_workload
 from scheduler.engine.clock import SECOND_US, to_rfc3339
@@ -134,7 +134,7 @@ def propose_deletion(pattern: Pattern) -> Proposal | None:
             groups[0].append(surplus[-1])
             groups.sort(key=len)
         if surplus:
-            title = f"Delete {list_names(pod.name for pod in surplus)}, to be replaced elsewhere"
+            title = f"Delete {list_names(sorted(pod.name for pod in surplus))}, to be replaced elsewhere"
             fix = Fix(
                 "rebalance", title, tuple(Restart(pod_key(pod)) for pod in surplus), Effort.SETTING, aim=Aim.CAUSE
             )
@@ -247,21 +247,34 @@ def _rewrite_selector(written: Manifest, old: Selector, new: Selector) -> Manife
 
 
 def _label_nodes(pattern: Pattern, label: MissingLabel) -> Proposal:
-    """Take each value from a similar label of the node. Without one, try that which the fewest nodes have."""
+    """Take each value from a similar label of the node. Without one, try that which the fewest nodes have.
+
+    A rule of the pods that has only one domain needs a new value.
+    """
     sizes = Counter(pattern.list_domains(pattern.usable, label.key))
+    needs_domain = len(sizes) == 1 and any(rule.term.key == label.key for rule in list_rules(pattern))
+    new_value = next(value for value in ("other", "second") if value not in sizes) if needs_domain else ""
     edits, values = list[Patch](), []
     for name in label.nodes:
         labels = pattern.get_node(name).labels
         known = name if label.key == HOSTNAME else labels.get(find_similar_key(label.key, labels) or "")
-        values.append(known or min(sorted(sizes), key=sizes.__getitem__))
+        values.append(known or new_value or min(sorted(sizes), key=sizes.__getitem__))
         sizes[values[-1]] += 1
         edits += node_patch(name, Put(("metadata", "labels", label.key), values[-1]))
     revision = _select_revision(pattern, [rule for rule in list_rules_across_revisions(pattern) if rule.is_required])
     rollout = "count only pods of the same revision (matchLabelKeys)" if revision else "restart the pods"
     title = f"Label {list_names(label.nodes)} with `{label.key}`, and {rollout}"
     note = f"The trial assumes {list_names(dict.fromkeys(values))}: use each node's true value."
+    if needs_domain:
+        note += f" With only one value of `{label.key}`, there is nothing to spread over."
     restart = pod_patch(pattern.newest, *(revision or [_mark_restart(pattern)]))
     fix = Fix("topology-label", title, (*edits, *restart), Effort.NODE, note=note, aim=Aim.CAUSE)
+    if needs_domain and len(sizes) > 1 and not label.attracts:
+        domains = dict(zip(label.nodes, values, strict=True))
+        return Proposal(
+            [fix],
+            lambda nodes: int(len({domains.get(n) or pattern.get_node(n).labels.get(label.key) for n in nodes}) < 2),
+        )
     if label.attracts:
         return Proposal([fix], _build_skew_measure(pattern, "", 1))
     return Proposal(

@@ -103,14 +103,14 @@ def _format_affected_prefix(symptom: Symptom) -> str:
 def _describe_cause(symptom: Symptom) -> str:
     """Return the cause's text or, if that does not name the other object that is at fault, its title and detail.
 
-    A conflict always keeps its text. A node's fault is worded by `_describe_node_fault`.
+    A conflict always keeps its text, and a node on its way its title. `_describe_node_fault` words a node's fault.
     """
     cause = symptom.cause
     if cause.has(Trait.CONFLICT) or cause.subject == symptom.subject or not cause.title:
         return cause.text
     if cause.is_node_fault and cause.path:
         return _describe_node_fault(cause.title, cause)
-    is_named = cause.text.startswith(format_key(cause.subject))
+    is_named = cause.text.startswith(format_key(cause.subject)) and not cause.has(Trait.NODE_COMING)
     return cause.text if is_named else join_sentences(f"{cause.title}.", cause.detail)
 
 

@@ -14,6 +14,7 @@ from scheduler.analysis.reasons import CONTAINER_REASONS, EVENT_REASONS, FAILURE
 from scheduler.analysis.reported import BEFORE_BINDING
 from scheduler.analysis.signatures import SIGNATURES
 from tests.autoscaler_inputs import a_pool
+from tests.diagnosis.expectation_cases import OVERTAKEN, REBOOTED, build_scale_up
 from tests.diagnosis.finding_cases import (
     BIG,
     CASES,
@@ -164,6 +165,9 @@ CLUSTERS = {
     "gang": [N1, GANG, unschedulable(schedulingGroup={"podGroupName": "train"})],
     "preempted": [N1, assigned("low", cpu="3"), pod(cpu="3", age=3, priority=10)],
     "displaced": [N1, assigned("a", cpu="4"), unschedulable(age=9), event(pod(), "Preempted", "by a pod on node n1")],
+    "overtaken": OVERTAKEN,
+    "node-restarted": REBOOTED,
+    "scale-up-useless": build_scale_up(),
     "priority-unset": [N1, assigned("a", cpu="4"), unschedulable(priority=0, priorityClassName="system-node-critical")],
     "extender": [N1, pod(), event(pod(), "FailedScheduling", "0/1 nodes are available: 1 too hot.")],
     "new": QUIET["new pod"][0],

@@ -97,7 +97,7 @@ def _compare_balance(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
 
 
 def _compare_requests(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
-    """Name what makes one of the nodes fuller, as the score counts it: its size, or the largest request on it."""
+    """Name what makes one of the nodes fuller, as the score counts it: its size, one workload, or else all its pods."""
     snapshot = cycle.snapshot
     scored = (cycle.profile.args("NodeResourcesFit").get("scoringStrategy") or {}).get("resources") or ()
     weights = {item["name"]: item.get("weight") or 1 for item in scored} or dict.fromkeys(_RESOURCES, 1)
@@ -137,7 +137,11 @@ def _compare_requests(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
     ):
         yield f"`{fuller.name}` has more containers without a {resource} request, for which the score assumes one"
         return
-    group = group_pods(snapshot, amounts)[0]
+    group, *others = group_pods(snapshot, amounts)
+    if 2 * group.amount <= sum(amount for _, amount in amounts) or (others and others[0].amount == group.amount):
+        more, less = format_compared(resource, *(sum(max(side * n, 0) for _, n in amounts) for side in (1, -1)))
+        yield f"`{fuller.name}` is fuller than `{emptier.name}`, with {more} against {less} {resource} requested"
+        return
     keys = {pod.key for pod in group.pods}
     held = format_resource(resource, sum(amount for pod, amount in amounts if amount > 0 and pod.key in keys))
     yield f"`{fuller.name}`, where {name_object(group.key)} requests {held} {resource}, is fuller than `{emptier.name}`"

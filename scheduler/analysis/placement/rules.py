@@ -18,6 +18,8 @@ from scheduler.engine.labels import NOTHING, Selector, label_selector
 from scheduler.engine.labels.selector import Requirement
 from scheduler.engine.plugins.pod_topology_spread.constraints import HARD, ZONE
 
+NO_POD_THERE = "so its spread allows no pod there"
+
 
 @dataclass(frozen=True, slots=True)
 class Rule:
@@ -175,7 +177,7 @@ def find_missing_labels(pattern: Pattern) -> Iterator[MissingLabel]:
     rules = [rule for rule in list_rules(pattern) if rule.repels and rule.term.matches(cycle.pod)]
     effects = {rule.term.key: (f"so its {rule.kind} does not apply there", True) for rule in rules}
     for rule in (rule for rule in rules if rule.kind == "spread"):
-        effect = "so its spread allows no pod there" if rule.is_required else "which gives the lowest spreading score"
+        effect = NO_POD_THERE if rule.is_required else "which gives the lowest spreading score"
         effects[rule.term.key] = effect, False
     has_defaults = not cycle.pod.pod.spec.topology_spread_constraints
     if has_defaults and any(turn.plugin == "PodTopologySpread" for turn in turns[1:]):
@@ -191,5 +193,8 @@ def find_missing_labels(pattern: Pattern) -> Iterator[MissingLabel]:
         if pattern.replay.differing and pattern.is_crowded(key, nodes):
             continue  # something else has crowded them
         if is_piled if attracts else is_avoided:
-            text = f"{list_names(nodes)} {'have' if nodes[1:] else 'has'} no label `{key}`, {effect}"
-            yield MissingLabel(key, nodes, text, attracts)
+            yield MissingLabel(key, nodes, describe_missing_label(nodes, key, effect), attracts)
+
+
+def describe_missing_label(nodes: Sequence[str], key: str, effect: str) -> str:
+    return f"{list_names(nodes)} {'have' if nodes[1:] else 'has'} no label `{key}`, {effect}"

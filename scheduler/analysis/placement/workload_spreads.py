@@ -11,12 +11,12 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.analysis.causes import RootCause, build_note
-from scheduler.analysis.moves import Moves, require_nodes
+from scheduler.analysis.moves import Moves, rename_pod, require_nodes
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count, list_names, list_some
 from scheduler.engine.labels import label_selector, node_selector
-from scheduler.engine.objects import NodeSelector, Opaque, Pod, Toleration, get_kind, kind_of
-from scheduler.engine.objects.base import Value, read_field
+from scheduler.engine.objects import NodeSelector, ObjectKey, Opaque, Pod, Toleration, get_kind, kind_of
+from scheduler.engine.objects.base import Value, namespace_of, read_field
 from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.selectors import LabelSelector, NodeSelectorTerm
 from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
@@ -46,10 +46,20 @@ class _Filter(Value, frozen=True):
     selector: LabelSelector | None = None
 
 
+class _Adaptive(Value, frozen=True):
+    reschedule_critical_seconds: int | None = None
+
+
+class _Strategy(Value, frozen=True):
+    type: str = ""
+    adaptive: _Adaptive | None = None
+
+
 class _Spec(Value, frozen=True):
     target_ref: _Target = _Target()
     target_filter: _Filter | None = None
     subsets: tuple[_Subset, ...] = ()
+    schedule_strategy: _Strategy | None = None
 
 
 class _Match(Value, frozen=True):
@@ -63,6 +73,21 @@ class _SpreadCount:
 
     text: str
     note: RootCause | None
+
+
+@dataclass(frozen=True, slots=True)
+class Assignment:
+    """A pod's subset. `strategy` is "" if the input lacks the WorkloadSpread. `spare` is another subset with room.
+
+    The controller replaces a pod that is unschedulable for `deadline_seconds`, unless its subset `is_last`.
+    """
+
+    spread: ObjectKey
+    subset: str
+    strategy: str = ""
+    deadline_seconds: int | None = None
+    is_last: bool = False
+    spare: str = ""
 
 
 def count_spreads(state: SimulationState, summary: WorkloadSummary) -> Iterator[_SpreadCount]:
@@ -123,19 +148,54 @@ def _can_recreate(state: SimulationState, spec: _Spec, pods: list[Pod], assigned
     for pod in misplaced:
         target = next((subset for subset in spec.subsets if places[subset.name] > 0), _Subset())
         places[target.name] -= 1
-        tolerations = [*(pod.spec.tolerations or ()), *target.tolerations]
-        new = replace(pod, spec=replace(pod.spec, tolerations=tolerations))
-        if not moves.place(require_nodes(new, target.required_node_selector_term or target.required_node_selector)):
+        if not moves.place(_assign_pod(pod, target)):
             return False
     return True
 
 
+def _assign_pod(pod: Pod, subset: _Subset) -> Pod:
+    new = replace(pod, spec=replace(pod.spec, tolerations=[*(pod.spec.tolerations or ()), *subset.tolerations]))
+    return require_nodes(new, subset.required_node_selector_term or subset.required_node_selector)
+
+
+def find_assignment(state: SimulationState, pod: Pod, summary: WorkloadSummary | None) -> Assignment | None:
+    """Return the subset that a WorkloadSpread gave to a Pending pod of the workload `summary`, if one did."""
+    match = _read_match(pod)
+    if not (match.name and match.subset):
+        return None
+    key = (_KIND, namespace_of(pod), match.name)
+    spread = state.cluster.get(*key)
+    spec = read_field(spread.spec, _Spec, _Spec()) if isinstance(spread, Opaque) else _Spec()
+    names = [subset.name for subset in spec.subsets]
+    if match.subset not in names:
+        return Assignment(key, match.subset)
+    pods, total = (summary.pods, summary.desired) if summary else ((), 0)
+    taken = Counter(_read_subset(other, match.name, spec) for other in pods)
+
+    def has_room(subset: _Subset) -> bool:
+        limit = subset.max_replicas
+        is_full = limit is not None and taken[subset.name] >= resolve_int_or_percent(limit, total, up=True)
+        return not is_full and bool(Moves(state).place(rename_pod(_assign_pod(pod, subset))))
+
+    spare = next((subset.name for subset in spec.subsets if subset.name != match.subset and has_room(subset)), "")
+    strategy = spec.schedule_strategy or _Strategy()
+    is_adaptive = strategy.type == "Adaptive"
+    seconds = strategy.adaptive.reschedule_critical_seconds if is_adaptive and strategy.adaptive else None
+    return Assignment(
+        key, match.subset, "Adaptive" if is_adaptive else "Fixed", seconds, match.subset == names[-1], spare
+    )
+
+
+def _read_match(pod: Pod) -> _Match:
+    try:
+        return msgspec.json.decode(pod.annotations.get(get_kind(_KIND).pod_annotation, "{}"), type=_Match)
+    except msgspec.DecodeError:
+        return _Match()
+
+
 def _read_subset(pod: Pod, spread: str, spec: _Spec) -> str:
     """Return the subset that OpenKruise has recorded on the pod, or ""."""
-    try:
-        match = msgspec.json.decode(pod.annotations.get(get_kind(_KIND).pod_annotation, "{}"), type=_Match)
-    except msgspec.DecodeError:
-        return ""
+    match = _read_match(pod)
     is_known = match.name == spread and any(subset.name == match.subset for subset in spec.subsets)
     return match.subset if is_known else ""
 

@@ -158,7 +158,7 @@ def _describe_spread(state: Simulation, pods: list[Pod], by_node: dict[str, int]
         yield f"Pods by zone: {list_some((f'{number} in `{zone}`' for zone, number in zones.items()), _MAX_LISTED)}."
     if len(pods) < 2 or cycle is None or cycle.error:
         return
-    rules = [*_describe_spread_rules(cycle, pods), *_describe_anti_affinity(cycle)]
+    rules = _list_rule_texts(cycle, pods)
     if any(key[0] in ("Namespace", "Pod") for key in remove_omitted_needs(state, pods[0]).omitted):
         yield from rules  # the cycle lacks some of their affinity
     elif state.settings.behavior.is_classic:
@@ -167,6 +167,16 @@ def _describe_spread(state: Simulation, pods: list[Pod], by_node: dict[str, int]
         yield from rules or ["No spread constraint or anti-affinity keeps these pods apart."]
     if tied := [pod.name for pod in pods if any(describe_volume_ties(snapshot, pod))]:
         yield f"Volumes tie {list_names(sorted(tied))} to the node or zone where each first ran."
+
+
+def describe_separating_rules(state: Simulation, pods: list[Pod]) -> list[str]:
+    """Say what each spread constraint and anti-affinity of these running replicas does for them."""
+    cycle = explain_placement(state, min(pods, key=lambda pod: pod.name)).cycle
+    return [] if cycle is None or cycle.error else _list_rule_texts(cycle, pods)
+
+
+def _list_rule_texts(cycle: Cycle, pods: list[Pod]) -> list[str]:
+    return [*_describe_spread_rules(cycle, pods), *_describe_anti_affinity(cycle)]
 
 
 def _describe_spread_rules(cycle: Cycle, pods: list[Pod]) -> Iterator[str]:
@@ -202,7 +212,13 @@ def _judge_spread(cycle: Cycle, rule: Constraint, keys: tuple[str, ...], pods: l
             counts[node.labels[rule.key]] += matching[row] + (node.name == own_node)
     lacks_domains = is_hard and len(counts) < rule.min_domains  # the scheduler then takes 0 for the minimum
     if not counts or (len(counts) < 2 and not lacks_domains):
-        return f"has nothing to spread over: the nodes that count have {count(len(counts), 'value')} of that label"
+        text = f"has nothing to spread over: the nodes that count have {count(len(counts), 'value')} of that label"
+        can_wait = is_hard and sum(counts.values()) > rule.max_skew
+        return (
+            f"{text}. With minDomains: 2, pods would wait for a second, which an autoscaler can add"
+            if can_wait
+            else text
+        )
     skew = max(counts.values()) - (0 if lacks_domains else min(counts.values()))
     listed = list_some((f"{number} in `{value}`" for value, number in counts.most_common()), _MAX_LISTED)
     listed += f", in fewer domains than its minDomains ({rule.min_domains})" if lacks_domains else ""

@@ -82,6 +82,8 @@ if TYPE_CHECKING:
 MAX_TAINT_SETS = 2
 MAX_TAINT_KEYS = 64
 
+_ADDED_TOLERATIONS = "node.kubernetes.io/"  # admission and the DaemonSet controller add these
+
 
 class TaintToleration(Plugin):
     name = "TaintToleration"
@@ -252,7 +254,26 @@ def _explain(cycle: CycleContext, query: CauseQuery) -> Statement:
     written = found.pop() if len(found) == 1 else taints[sets[0]].key
     agent = next((party.text for party in query.constraint.parties if party.key[0] != "Node"), "")
     text = f"{query.subject} does not tolerate the taint `{written}` on {query.nodes}."
-    return Statement(join_sentences(text, query.quote("near-match") or agent))
+    remark = query.quote("near-match") or agent or _describe_tolerations(cycle, taints[sets[0]], sets[0])
+    return Statement(join_sentences(text, remark))
+
+
+def _describe_tolerations(cycle: CycleContext, taint: Taint, taint_set: int) -> str:
+    """Say why the tolerations that the pod's author wrote do not cover a lasting taint of this set, or return ""."""
+    if is_temporary_taint(taint):
+        return ""
+    written = [item for item in _tolerations(cycle.pod) if item.key and not item.key.startswith(_ADDED_TOLERATIONS)]
+    beside = (other for other in cycle.snapshot.columns.taint_sets.values[taint_set] if other.effect in HARD_EFFECTS)
+    if covered := [format_taint(other) for other in beside if is_tolerated(other, written)]:
+        return f"It tolerates {list_names(covered)}, but a pod must tolerate every taint of a node."
+    if not (idle := [item for item in _list_idle_tolerations(cycle) if item in written]):
+        return ""
+    keys = list(dict.fromkeys(item.key for item in idle))
+    owned = f"toleration for the key {list_names(keys)} matches"
+    if keys[1:]:
+        owned = f"tolerations for the keys {list_names(keys)} match"
+    is_broad = any(item.operator == "Exists" and not item.effect for item in idle)
+    return join_sentences(f"Its {owned} no node's taint.", "Only one without a key matches every taint." * is_broad)
 
 
 def _measure_distance(taint: Taint, idle: list[Toleration]) -> float:

@@ -13,7 +13,12 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.quantity import compare
 
-_LABELS = {"kubernetes.io/arch": "amd64", "kubernetes.io/os": "linux"}
+_LABELS = {
+    "beta.kubernetes.io/arch": "amd64",  # deprecated, but real nodes still get both
+    "beta.kubernetes.io/os": "linux",
+    "kubernetes.io/arch": "amd64",
+    "kubernetes.io/os": "linux",
+}
 _ALLOCATABLE = {"cpu": "4", "memory": "16Gi", "ephemeral-storage": "100Gi", "pods": "110"}
 _NEEDED = ("pods", "cpu", "memory")
 

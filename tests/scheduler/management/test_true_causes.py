@@ -88,7 +88,8 @@ EXPECTED = {
 DEMO = {
     "data/warehouse-load": (
         "It needs 6.5 cpu. None of the 51 eligible nodes has more than 4.62 cpu free, although together they "
-        "have 144.95. It would fit, but `nvme-c-01` is cordoned."
+        "have 144.95. Preemption takes pods from one node only: without those of lower priority (Job `batch/exports` "
+        "and others), `general-a-06` would have just 5.12. It would fit, but `nvme-c-01` is cordoned."
     ),
     "ml/embed-catalog": (
         "It does not tolerate the taint `nvidia.com/gpu=present:NoSchedule` on the 6 `example.com/pool=gpu` nodes."

@@ -27,7 +27,7 @@ def fits_without(cycle: Cycle, pods: Iterable[Pod]) -> bool:
 
 def list_spared_pods(cycle: Cycle, rows: Int64Array) -> list[Pod]:
     """Return the pods on one of these nodes that the pod could preempt, but for its preemptionPolicy."""
-    if cycle.pod.pod.spec.preemption_policy != "Never" or not _has_preemption(cycle):
+    if cycle.pod.pod.spec.preemption_policy != "Never" or not has_preemption(cycle):
         return []
     search = find_candidates(cycle, rows[:MAX_NODES].tolist(), 1)
     victims = next(iter((search.clean | search.violating).values()), None)
@@ -36,7 +36,7 @@ def list_spared_pods(cycle: Cycle, rows: Int64Array) -> list[Pod]:
 
 def lacks_priority(cycle: Cycle, rows: Int64Array) -> bool:
     """Return whether a pod that has only one node could take it from pods that can move, given a higher priority."""
-    if len(rows) != 1 or not _has_preemption(cycle):
+    if len(rows) != 1 or not has_preemption(cycle):
         return False
     pods = [info.pod for info in cycle.snapshot.infos[rows[0]].pods]
     yielding = [pod for pod in pods if pod.priority < cycle.pod.priority or pod.is_terminating]
@@ -45,5 +45,5 @@ def lacks_priority(cycle: Cycle, rows: Int64Array) -> bool:
     return fits_without(cycle, (pod for pod in pods if pod.priority < HIGHEST_USER_PRIORITY and not is_node_bound(pod)))
 
 
-def _has_preemption(cycle: Cycle) -> bool:
+def has_preemption(cycle: Cycle) -> bool:
     return any(plugin.name == "DefaultPreemption" for plugin in cycle.at("postFilter"))

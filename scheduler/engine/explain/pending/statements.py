@@ -19,6 +19,7 @@ from scheduler.engine.explain.pending.constraints import (
 )
 from scheduler.engine.explain.pending.failures import call_hook, diagnose_pre_filter
 from scheduler.engine.explain.pending.narrowing import Narrowing, describe_remaining_nodes
+from scheduler.engine.explain.pending.priorities import explain_no_preemption
 from scheduler.engine.formatting import capitalize, join_sentences, join_words
 from scheduler.engine.framework import BoolArray
 from scheduler.engine.framework.failures import Cause, CauseQuery, Constraint, Distance, FilterFailure, Party, Statement
@@ -74,6 +75,8 @@ def state_cause(
     elif narrowing.level is Distance.IN_USE and is_daemon(cycle.pod.pod) and lacks_priority(cycle, rows):
         text = f"{found.text} It can run only there, and its priority ({cycle.pod.priority:,}) is too low to preempt."
         found = replace(found, text=text, setting="priorityClassName")
+    elif narrowing.level is Distance.IN_USE:
+        found = replace(found, text=join_sentences(found.text, explain_no_preemption(cycle, deciding, rows)))
     is_lost = np.array([name in lost for name in cycle.snapshot.names]) if lost else False
     found = replace(found, text=join_sentences(found.text, _describe_loss(narrowing, is_lost)))
     # A node that is only unavailable belongs to the cause. One that is reserved for others is an aside.

@@ -7,12 +7,15 @@ from typing import Literal
 
 import numpy as np
 
-from scheduler.engine.formatting import capitalize, count, format_compared, format_resource, join_sentences
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.formatting import capitalize, count, format_compared, format_resource, join_sentences, join_words
 from scheduler.engine.framework import BoolArray, Int64Array
 from scheduler.engine.framework.context import CycleContext
 from scheduler.engine.framework.failures import CauseQuery, Figure, FilterFailure, Party, Statement
+from scheduler.engine.framework.fixes.requests import amount_of
 from scheduler.engine.framework.parties import group_pods, name_object
 from scheduler.engine.objects import Node
+from scheduler.engine.objects.pods import is_daemon, is_node_bound
 from scheduler.engine.values.quantity import parse
 from scheduler.engine.values.requests import CPU, PODS, is_extended_resource
 
@@ -103,12 +106,14 @@ def explain_shortage(cycle: CycleContext, query: CauseQuery) -> Statement:
     kind: Literal["allocatable", "free"] = "allocatable" if largest < capacity.asked else "free"
     most = largest if kind == "allocatable" else capacity.largest(query.rows)[1]
     total = int(capacity.free[query.rows].sum())
-    is_fragmented = kind == "free" and total >= capacity.asked
+    empty = describe_empty_nodes(cycle, capacity, query.rows) if kind == "free" else ""
+    is_fragmented = kind == "free" and total >= capacity.asked and not empty
     asked, amount, together = format_compared(resource, capacity.asked, most, total if is_fragmented else most)
     figures = [request, Figure(kind, resource, most)]
     alone, several = (amount, f"more than {amount}") if most else ("no", "any")
     supply = f"{query.inflect(f'{nodes} has {alone}', f'{no_node} has {several}')} {short_name(resource)} {kind}"
     holders = [party for party in query.constraint.parties if party.pods]
+    holders = [] if empty and not all(is_node_bound(party.pods[0]) for party in holders) else holders
     if is_fragmented:
         supply += f", although together they have {together}"
         figures.append(Figure("total-free", resource, total))
@@ -119,7 +124,39 @@ def explain_shortage(cycle: CycleContext, query: CauseQuery) -> Statement:
         if installed := find_sufficient_capacity(node, capacity):
             supply += f": `{node.name}` has a capacity of {installed}, but the rest is reserved"
     origin = next((one.text for one in query.constraint.parties if one.role == "source" and one.key[0] != "Node"), "")
-    return Statement(join_sentences(f"{query.subject} needs {asked} {resource}.", f"{supply}.", origin), tuple(figures))
+    text = join_sentences(f"{query.subject} needs {asked} {resource}.", f"{supply}.", empty, origin)
+    return Statement(text, tuple(figures))
+
+
+def find_empty_shortage(cycle: CycleContext, capacity: FreeCapacity, rows: Int64Array) -> tuple[int, int] | None:
+    """Return the row on which DaemonSet and static pods leave most, and that amount, if it is too little on all."""
+    left = {}
+    for row in rows[capacity.allocatable[rows] >= capacity.asked].tolist():
+        fixed = (info for info in cycle.snapshot.infos[row].pods if is_node_bound(info.pod))
+        held = sum(get_amount(info, capacity.resource) for info in fixed if not info.pod.is_terminating)
+        left[row] = max(int(capacity.allocatable[row]) - held, 0)
+        if left[row] >= capacity.asked:
+            return None
+    return min(left.items(), key=lambda item: (-item[1], cycle.snapshot.names[item[0]]), default=None)
+
+
+def describe_empty_nodes(cycle: CycleContext, capacity: FreeCapacity, rows: BoolArray) -> str:
+    """Say why none of these nodes would hold the request without the pods that can move, or return ""."""
+    if (shortage := find_empty_shortage(cycle, capacity, np.flatnonzero(rows))) is None:
+        return ""
+    (row, left), resource = shortage, capacity.resource
+    node, allocatable = cycle.snapshot.columns.nodes[row], int(capacity.allocatable[row])
+    installed = amount_of(((node.status and node.status.capacity) or {}).get(resource), resource)
+    whole, usable, rest, _ = format_compared(resource, max(installed, allocatable), allocatable, left, capacity.asked)
+    share = f"{usable} of its {whole}" if installed > allocatable else usable
+    pods = (info.pod for info in cycle.snapshot.infos[row].pods if is_node_bound(info.pod))
+    kinds = join_words(sorted({"DaemonSet" if is_daemon(pod) else "static" for pod in pods}))
+    return f"Even an empty node is too small: `{node.name}` allocates {share}, and {kinds} pods leave {rest}."
+
+
+def get_amount(info: PodInfo, resource: str) -> int:
+    """Return what a pod holds of a resource."""
+    return 1 if resource == PODS else dict(info.requested).get(resource, 0)
 
 
 def find_sufficient_capacity(node: Node, capacity: FreeCapacity) -> str:

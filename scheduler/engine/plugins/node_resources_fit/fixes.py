@@ -13,7 +13,7 @@ from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.fixes.requests import get_request, list_containers, lowered
 from scheduler.engine.framework.vertical_autoscalers import find_overriding_autoscaler
 from scheduler.engine.objects import Pod
-from scheduler.engine.plugins.node_resources_fit.explanation import short_name
+from scheduler.engine.plugins.node_resources_fit.explanation import find_empty_shortage, measure_capacity, short_name
 from scheduler.engine.values.requests import CPU, PODS, is_extended_resource
 
 MAX_REQUEST_FIXES = 2
@@ -65,9 +65,7 @@ def suggest_requests(cycle: CycleContext, targets: Mapping[str, int], share: flo
     title, note = f"Reduce {join_words(changes)}", _describe_containers(cycle.pod.pod, puts)
     if autoscaler := find_overriding_autoscaler(cycle.pod.pod, puts):
         title += f" with maxAllowed in VerticalPodAutoscaler `{autoscaler[2]}`"
-    is_too_large = any(
-        cycle.pod.requests[name] > cycle.snapshot.columns["allocatable", name].max(initial=0) for name in asks
-    )
+    is_too_large = any(_exceeds_every_node(cycle, name) for name in asks)
     if is_too_large:
         note = f"{note} To keep the request, it needs a larger machine than any in the cluster.".lstrip()
     yield Fix(
@@ -81,6 +79,13 @@ def suggest_requests(cycle: CycleContext, targets: Mapping[str, int], share: flo
         short_title=f"{title}, or use a larger type of machine" if is_too_large else "",
         named=(autoscaler,) if autoscaler else (),
     )
+
+
+def _exceeds_every_node(cycle: CycleContext, resource: str) -> bool:
+    """Return whether the request is too large for every node, even with only its DaemonSet and static pods."""
+    capacity = measure_capacity(cycle, resource, cycle.pod.requests[resource])
+    rows = np.flatnonzero(capacity.allocatable >= capacity.asked)
+    return not len(rows) or find_empty_shortage(cycle, capacity, rows) is not None
 
 
 def _describe_cut(cycle: CycleContext, resource: str, amount: int) -> str:

@@ -32,7 +32,9 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.plugins.node_resources_fit.explanation import (
     FreeCapacity,
     explain_shortage,
+    find_empty_shortage,
     find_sufficient_capacity,
+    get_amount,
     short_name,
 )
 from scheduler.engine.plugins.node_resources_fit.lost_resources import describe_losses, find_losses
@@ -93,14 +95,10 @@ def find_parties(cycle: CycleContext, query: PartyQuery) -> Iterator[Party]:
         yield Party(("Node", "", losses[0].node.name), "source", describe_losses(resource, losses))
 
 
-def _get_amount(info: PodInfo, resource: str) -> int:
-    return 1 if resource == PODS else dict(info.requested).get(resource, 0)
-
-
 def _find_holders(cycle: CycleContext, capacity: FreeCapacity, rows: Int64Array) -> Iterator[Party]:
     """Name the few workloads that would make room on one node. Terminating pods come first, and DaemonSets last."""
     snapshot, resource, allocatable = cycle.snapshot, capacity.resource, int(capacity.allocatable[rows[0]])
-    groups = group_pods(snapshot, ((info.pod, _get_amount(info, resource)) for info in iter_pods(snapshot, rows)))
+    groups = group_pods(snapshot, ((info.pod, get_amount(info, resource)) for info in iter_pods(snapshot, rows)))
     missing = capacity.asked - allocatable + sum(group.amount for group in groups)
     groups.sort(key=lambda group: (not group.pods[0].is_terminating, is_node_bound(group.pods[0])))
     for group in groups[:MAX_PARTIES]:
@@ -120,14 +118,8 @@ def _describe_fixed_limit(cycle: CycleContext, capacity: FreeCapacity, rows: Int
         text = f"`{name}` allows {count(limit, 'pod')} (maxPods, which some providers tie to the machine size)."
         yield Party(("Node", "", name), "source", text)
         return
-    left = {
-        row: int(capacity.allocatable[row])
-        - sum(_get_amount(info, resource) for info in snapshot.infos[row].pods if is_node_bound(info.pod))
-        for row in rows.tolist()
-    }
-    best = max(left, key=left.__getitem__)
-    if left[best] < capacity.asked:
-        name, (room, asked) = snapshot.names[best], capacity.texts(max(left[best], 0), capacity.asked)
+    if shortage := find_empty_shortage(cycle, capacity, rows):
+        name, (room, asked) = snapshot.names[shortage[0]], capacity.texts(shortage[1], capacity.asked)
         text = f"DaemonSet and static pods alone leave {room} on `{name}`, so a copy of it would not fit {asked}."
         yield Party(("Node", "", name), "source", text)
 
