@@ -16,6 +16,7 @@ ARCH, GPU = "kubernetes.io/arch", "nvidia.com/gpu"
 STARTUP = {"startupTaints": [{"key": "example.com/agent", "effect": "NoSchedule"}]}
 RESERVED = {"systemReserved": {"cpu": "1"}}
 DISKS = [{"deviceName": "/dev/xvda", "ebs": {"volumeSize": "10Gi"}}]
+NO_DRIFT = {"disruption": {"consolidateAfter": "1m", "budgets": [{"nodes": "0", "reasons": ["Drifted"]}]}}
 DELETED = {"metadata": {"deletionTimestamp": "2020-01-01T00:00:00Z", "finalizers": ["example.com/wait"]}}
 SERVED = {"uid": "00000000-0000-0000-0000-000000000000", "creationTimestamp": "2020-01-01T00:00:00Z"}
 
@@ -42,7 +43,8 @@ def assert_doubt(result, doubt):
         (a_node_class(kubelet={"maxPods": 2}), [], ""),
         (a_node_class(), [a_node_class(kubelet=RESERVED)], "other values of systemReserved"),
         (a_node_class(kubelet=RESERVED), [], ""),
-        (a_node_class(), [a_node_class(blockDeviceMappings=DISKS)], ""),
+        (a_node_class(), [a_node_class(blockDeviceMappings=DISKS), a_pool(spec=NO_DRIFT)], ""),
+        (a_node_class(), [a_node_class(blockDeviceMappings=DISKS)], "as drifted"),
     ],
 )
 @pytest.mark.parametrize("types", [TYPES, None], ids=["supplied", "observed"])

@@ -219,7 +219,7 @@ def test_the_limit_of_simulations_is_reported(monkeypatch):
     result = ask([pool(), *machines("n1", "n2", "n3"), *web("n1", "n2", "n3")], "scale-down")
     assert (result.nodes_removed, "not checked within 1 sim" in get_cause(result, "n3")) == (["n1"], True)
     assert result.verdict == "unknown"
-    assert "more than 1 simulations show. To ask about fewer nodes, pass --selector" in result.unknowns[0]
+    assert "more than 1 simulations show. Select fewer nodes." in result.unknowns[0]
 
 
 @pytest.mark.parametrize(

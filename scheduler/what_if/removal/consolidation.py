@@ -10,7 +10,7 @@ from itertools import zip_longest
 
 from scheduler.analysis.autoscaling.refusals import describe_refusals
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules, group_by_pool
-from scheduler.analysis.caveats import Caveat, Mention, instruct
+from scheduler.analysis.caveats import Caveat, Mention
 from scheduler.engine.autoscalers.karpenter.instance_types import find_instance_types, find_price
 from scheduler.engine.autoscalers.karpenter.machines import Machine, list_machines
 from scheduler.engine.autoscalers.karpenter.node_pools import list_pools
@@ -306,8 +306,8 @@ class Consolidation:
         else:
             plan.kept[node.name] = f"It was not checked within {MAX_SIMULATIONS:,} simulations of Karpenter."
         if self._simulations >= MAX_SIMULATIONS:
-            text = f"Karpenter may remove more than {MAX_SIMULATIONS:,} simulations show. To ask about fewer nodes, "
-            plan.caveats.append(Caveat.unknown("simulation-limit", text, instruct("selector", "K=V"), "."))
+            text = f"Karpenter may remove more than {MAX_SIMULATIONS:,} simulations show. Select fewer nodes."
+            plan.caveats.append(Caveat.unknown("simulation-limit", text))
 
     def _describe_need(self, node: Candidate, refusal: _Refusal) -> str:
         pods = [self._state.pods[key] for claim in refusal.new_nodes for key in claim.pods]
