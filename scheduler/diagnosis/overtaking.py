@@ -51,7 +51,7 @@ def trace_overtaking(evidence: Evidence, pod: Pod, conflict: Conflict) -> RootCa
     )
     return RootCause(
         join_sentences(conflict.text, text),
-        "Give it a higher priority than those pods, or hold them back until it runs.",
+        "This ends only if it has a higher priority than those pods, or if they are held back until it runs.",
         code="overtaken",
         subject=evidence.find_owner(pod),
         predicate="is overtaken by later pods",

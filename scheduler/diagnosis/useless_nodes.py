@@ -73,7 +73,7 @@ def _compare_sizes(evidence: Evidence, pod: Pod, new: Machine, peers: list[Machi
         fact = f"It needs {wanted} {resource}, but `{best.name}`, of the same type, allocates {has}"
         fact += f" where Karpenter expects {hoped}" if expected > real else ""
         fact += f", and its DaemonSet and static pods leave {left}" if real >= asked else ""
-        yield f"{fact}.", f"Lower the {resource} request, or require a larger instance type."
+        yield f"{fact}.", f"Only a lower {resource} request, or a larger instance type, ends this."
 
 
 def _read_expected(machine: Machine, resource: str) -> int:

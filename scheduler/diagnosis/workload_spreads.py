@@ -39,7 +39,10 @@ def _add_strategy(evidence: Evidence, pod: Pod, found: Assignment, cause: RootCa
     seconds, created_us = found.deadline_seconds, get_created_us(pod)
     if found.strategy == "Adaptive" and found.is_last:
         text = "The Adaptive strategy never moves a pod out of the last subset."
-        return replace(cause.extend_text(text), advice="Delete the pod, so that its replacement is assigned anew.")
+        return replace(
+            cause.extend_text(text),
+            advice="Check why the earlier subset was passed over. A deleted pod's replacement is assigned anew.",
+        )
     if seconds is None:
         lack = " without rescheduleCriticalSeconds" if found.strategy == "Adaptive" else ""
         advice = f"Check the subset's maxReplicas. Only {_ADAPTIVE} moves a Pending pod."
@@ -48,5 +51,5 @@ def _add_strategy(evidence: Evidence, pod: Pod, found: Assignment, cause: RootCa
         text = f"The Adaptive strategy reschedules it once it has waited for {seconds:,}s."
         return replace(cause.extend_text(text), advice="", progress=Progress.WAITING)
     text = f"The Adaptive strategy should have rescheduled it after {seconds:,}s."
-    advice = "Check that OpenKruise's controller runs, and read its log. Or delete the pod, to have it assigned anew."
+    advice = "Check that OpenKruise's controller runs, and read its log. A deleted pod's replacement is assigned anew."
     return replace(cause.extend_text(text), advice=advice)

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.formatting import format_resource, list_names
+from scheduler.engine.explain.current_node import describe_volume_ties
+from scheduler.engine.formatting import format_resource, join_sentences, list_names, uncapitalize
 from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.fixes.change import Candidate, Fix, add_nodes
 from scheduler.engine.framework.fixes.node_models import clone_node, describe_model, rank_model
@@ -90,7 +91,9 @@ def _added(cycle: Cycle, row: int, nodes: int) -> Fix:
     clones = tuple(clone_node(cycle, node, number=number) for number in range(1, nodes + 1))
     model = describe_model(cycle, node)
     new_node = f"{model} ({_describe_node(cycle, row)})"
-    return add_nodes("add-node", new_node, clones, nodes - 1, _doubt_resources(cycle), short_node=model)
+    tie = next(describe_volume_ties(cycle.snapshot, cycle.pod.pod), "")
+    note = join_sentences(tie and f"The node's place matters to the pod: {uncapitalize(tie)}", _doubt_resources(cycle))
+    return add_nodes("add-node", new_node, clones, nodes - 1, note, short_node=model)
 
 
 def _doubt_resources(cycle: Cycle) -> str:

@@ -4,9 +4,14 @@ import json
 
 import pytest
 
+from scheduler.analysis.causes import Progress, RootCause
+from scheduler.diagnosis.findings import Audit, Symptom, group_symptoms
+from scheduler.selectors.workload_causes import index_causes
 from tests.diagnosis.expectation_cases import OVERTAKEN, REBOOTED, build_scale_up
 from tests.diagnosis.objects import (
+    MOUNT,
     assigned,
+    bound_claim,
     build,
     condition,
     containers,
@@ -20,6 +25,7 @@ from tests.diagnosis.objects import (
     waiting,
     workload,
 )
+from tests.fixes.dumps import build_cluster
 
 HOST = "kubernetes.io/hostname"
 WEB = {"matchLabels": {"app": "web"}}
@@ -229,3 +235,32 @@ def test_a_title_that_lists_nodes_does_not_depend_on_their_order(diagnose):
     nodes = [node(name, condition("DiskPressure", "True")) for name in ("n1", "n2", "n3")]
     titles = [[one["title"] for one in diagnose(listed)[1]["findings"]] for listed in (nodes, nodes[::-1])]
     assert titles[0] == titles[1]
+
+
+def test_the_table_says_that_a_starting_node_is_on_its_way():
+    state = build_cluster([])
+    claim = RootCause(
+        "NodeClaim `c3` has the condition Registered=Unknown.",
+        code="scale-up",
+        subject=("NodeClaim", "", "c3"),
+        title="A node is on its way",
+        progress=Progress.WAITING,
+    )
+    key = ("Deployment", "default", "web")
+    audit = Audit([], group_symptoms([Symptom(key, claim, affected=1)], 0))
+    assert index_causes(audit, state, has_ended=True)[key].text.startswith("A node is on its way.")
+
+
+def test_a_new_node_is_said_to_need_the_place_of_the_volume(answer):
+    claim, volume = bound_claim()
+    term = {"matchExpressions": [{"key": "zone", "operator": "In", "values": ["a"]}]}
+    volume = merge(volume, spec={"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}})
+    objects = [
+        labeled(node(), {"zone": "a"}),
+        node("n2"),
+        claim,
+        volume,
+        assigned("big", cpu="4"),
+        unschedulable(**MOUNT),
+    ]
+    assert "volume disk of claim data ties it to zone=a" in answer(objects, "explain pod/web --fixes --verbose")
