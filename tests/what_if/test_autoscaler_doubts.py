@@ -9,6 +9,8 @@ from scheduler.engine.autoscalers.karpenter.provisioning import list_dropped_opt
 from scheduler.engine.autoscalers.presence import FLAGS_ANNOTATION
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import CatalogSpec
+from scheduler.engine.settings import NodeGroupSize, Settings
+from scheduler.engine.simulation.batch import load_simulation
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
 from scheduler.what_if.analysis import Analysis
@@ -17,7 +19,7 @@ from tests.autoscaler_inputs import a_node_class, a_pool, a_status, require
 from tests.engine.autoscalers.karpenter.manifests import instance_type
 from tests.engine.autoscalers.node_group_world import EKS
 from tests.what_if.admission_objects import from_server, with_container
-from tests.what_if.asking import ask, ask_command, load, redact
+from tests.what_if.asking import ask, ask_command, load, read, redact
 from tests.what_if.manifests import ZONE, deployment, node, running, workload
 from tests.what_if.node_groups import autoscaler, group
 from tests.what_if.node_pools import a_cluster, limited, machines, web
@@ -161,3 +163,10 @@ def test_a_device_plugin_must_select_the_new_node(selector, helper, verdict):
     objects = a_cluster(pool, *running(plugin, *(() if selector else "abc")), workload("DaemonSet", helper, cpu="10m"))
     types = CatalogSpec((instance_type("g.large", 8, gpus=1),))
     assert ask(objects, "apply", [trainer], instance_types=types).verdict == verdict
+
+
+@pytest.mark.parametrize(("since", "verdict"), [("", "fails"), ("2024-01-01T00:00:00Z", "unknown")])
+def test_a_group_that_an_old_status_does_not_list_may_grow(since, verdict):
+    settings = Settings().change_autoscaling(node_groups=(NodeGroupSize("main", 1, 1, "status", 1, "", since),))
+    state = load_simulation([*group("main", cpu=1), *group("other")], {}, settings=settings)
+    assert Analysis(state, Question("apply", read(GROWTH), seeds=1), suggests_fixes=False).answer().verdict == verdict

@@ -99,7 +99,7 @@ class NodeGroup:
 def find_node_groups(state: SimulationState) -> list[NodeGroup]:
     """Return the node groups, in order of their keys.
 
-    A group that the autoscaler's status does not list is not autoscaled, and has its present size as both limits.
+    A group that a current status does not list is not autoscaled, and has its present size as both limits.
     """
     sources = list_size_reports(state)
     groups = _recall_groups(state, frozenset(report.name for reports in sources for report in reports))
@@ -208,7 +208,7 @@ def _apply_reports(groups: list[NodeGroup], reports: Sequence[SizeReport]) -> li
     reports = sorted(reports, key=lambda report: "/" not in report.name)  # one zone of a pool before the whole pool
     matches = [_match_name(groups, report.name, report.size) for report in reports]
     claims = Counter(index for indexes in matches for index in indexes)
-    groups, is_complete = list(groups), any(report.source == "status" for report in reports)
+    groups, is_complete = list(groups), any(report.source == "status" and not report.stale_since for report in reports)
     for report, indexes in zip(reports, matches, strict=True):
         if not indexes or any(claims[index] > 1 and not groups[index].is_named(report.name) for index in indexes):
             indexes, is_complete = [len(groups)], is_complete and report.size == 0
@@ -218,8 +218,7 @@ def _apply_reports(groups: list[NodeGroup], reports: Sequence[SizeReport]) -> li
             groups[index] = group if group.source else _set_sizes(group, report)
     for index, group in enumerate(groups):
         if is_complete and not group.source and group.label in ("", *PROVIDER_LABELS):
-            size, since = len(group.nodes), reports[0].stale_since
-            groups[index] = replace(group, min_size=size, max_size=size, source="status", stale_since=since)
+            groups[index] = replace(group, min_size=len(group.nodes), max_size=len(group.nodes), source="status")
     return groups
 
 
