@@ -291,7 +291,6 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "node-controller": ({_UNKNOWN}, "Kubernetes would evict or lose pods that stay on an edited node."),
         "node-shrunk": ({_UNKNOWN}, "An edited node has less than its pods request."),
         "not-settled": ({_UNKNOWN}, "The later state still has queued pods, steps or work for controllers."),
-        "not-simulated": ({_UNKNOWN}, "A drain or deletion was not simulated."),
         "one-seed": ({_ASSUMED}, "Each profile ran once, so there are no ranges."),
         "never-placed": ({_ASSUMED}, "Some pods get no node under any of the compared profiles."),
         "nothing-placed": ({_UNKNOWN}, "Restarts moved no pod, or a scenario placed none. Nothing is recommended."),

@@ -1,6 +1,6 @@
 """Doubts a verdict if a real cluster's files lack a kind that could decide it."""
 
-from scheduler.analysis.caveats import Caveat, instruct
+from scheduler.analysis.caveats import Caveat, Level, instruct, select_level
 from scheduler.engine.formatting import list_some
 from scheduler.engine.state.listing import may_lack_kind
 from scheduler.engine.state.state import SimulationState
@@ -23,8 +23,14 @@ def judge_absent_kinds(state: SimulationState, result: Result, *, evicts: bool) 
         return []
     text = f"The files lack {'a kind' if len(absent) == 1 else 'kinds'} that could stop this: {list_some(absent)}. "
     return [
-        Caveat.unknown(ABSENT_KINDS, text, "Use podium dump or, if the cluster has none, ", instruct("complete"), ".")
+        Caveat.unknown("absent-kinds", text, "Use podium dump or, if the cluster has none, ", instruct("complete"), ".")
     ]
+
+
+def lacks_only_kinds(result: Result) -> bool:
+    """Return whether the result would be `ok` if the files were complete."""
+    codes = [caveat.code for caveat in select_level(result.caveats, Level.UNKNOWN)]
+    return result.verdict == "unknown" and codes == [ABSENT_KINDS]
 
 
 def _has_new_pods(status: str, ready: int) -> bool:

@@ -22,7 +22,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.what_if import drain, outage, profile, scale_up
-from scheduler.what_if.absent_kinds import ABSENT_KINDS, judge_absent_kinds
+from scheduler.what_if.absent_kinds import ABSENT_KINDS, judge_absent_kinds, lacks_only_kinds
 from scheduler.what_if.assessment import TaskResult, list_all_workloads, list_existing_problems
 from scheduler.what_if.assumptions import assume_pod_starts
 from scheduler.what_if.baseline import Baseline
@@ -243,7 +243,7 @@ class Analysis:
     def _find_way_on(self, result: Result) -> Parts:
         """Return the sentences that say how to get a verdict, unless the summary names an option already."""
         unknowns = select_level(result.caveats, Level.UNKNOWN)
-        if [caveat.code for caveat in unknowns] == [ABSENT_KINDS]:
+        if lacks_only_kinds(result):
             result.set_caveats(replace(found, is_told=True) if found in unknowns else found for found in result.caveats)
             return unknowns[0].list_parts()
         if find_option(result.get_summary().list_parts()):

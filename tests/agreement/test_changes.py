@@ -257,7 +257,7 @@ def test_compare_keeps_the_verdict_of_the_forecast(generate, seed, tmp_path, adm
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("needed", "cause"), [(HIGH, "no PriorityClass with name high"), (CLAIM, "does not exist")])
+@pytest.mark.parametrize(("needed", "cause"), [(HIGH, "no PriorityClass with name high"), (CLAIM, "is being deleted")])
 def test_a_deleted_object_is_not_taken_for_one_that_the_input_lacks(needed, cause, tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*SHOP[:-1], *build.running(WEB, "a1", "a2", "b1")])
     services.objects_delete(cluster.pk, [identify_manifest(needed)])

@@ -82,3 +82,9 @@ def test_every_unknown_has_a_way_on():
     assert codes >= {*_BY_CODE, *_SERVER_CODES.split()}
     assert all(format_parts(find_way_on([Caveat.unknown(code, "Why.")])).endswith(".") for code in codes)
     assert "--server-dry-run" in format_parts(find_way_on([Caveat.unknown("admission", "Why.")], is_release=True))
+
+
+def test_a_fix_says_what_it_gains_and_what_the_files_lack():
+    fix = ask([*PARTIAL, budget("web", minAvailable=1)], "drain", nodes=("a",), fixes=True).fixes[0]
+    assert (fix.works, fix.verdict) == (True, "unknown")
+    assert fix.result == "The drain would finish. The files lack kinds that could stop it."

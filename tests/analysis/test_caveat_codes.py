@@ -24,7 +24,10 @@ BUILDERS = {
 # The files that pass a code in a variable, and the codes and levels that no call spells out.
 INDIRECT_FILES = ["analysis.py", "comparison.py", "dips.py", "drain.py", "plan.py", "run.py", "stand_ins.py"]
 INDIRECT_USES = {
-    *((code, Level.BLOCKER) for code in (*DIP_CODES, "unmanaged-pod", "local-data", "stuck-deletion")),
+    *(
+        (code, Level.BLOCKER)
+        for code in (*DIP_CODES, "unmanaged-pod", "local-data", "stuck-deletion", "unreachable-node")
+    ),
     *(("other", level) for level in Level),
     ("rescaling", Level.UNKNOWN),
     ("rescaling", Level.ASSUMPTION),

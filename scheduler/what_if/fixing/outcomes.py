@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from scheduler.analysis.caveats import Level, Parts, format_parts, select_level
 from scheduler.engine.formatting import count, join_sentences, list_some
 from scheduler.engine.framework.fixes.change import Clone
+from scheduler.what_if.absent_kinds import lacks_only_kinds
 from scheduler.what_if.assessment import summarize_damage
 from scheduler.what_if.drain import count_drained
 from scheduler.what_if.headings import describe_downtime, describe_time_down, name_workloads
@@ -22,6 +23,8 @@ _SUBJECTS = {"drain": "The drain", "apply": "The release", "outage": "The outage
 
 def judge_fix(fix: SuggestedFix, question: Question, old: Result, new: Result) -> SuggestedFix | None:
     """Return the fix with its outcome, or None if it gains nothing or does harm. `question` is the one of `new`."""
+    verdict = new.verdict
+    old, new = (replace(result, verdict="ok") if lacks_only_kinds(result) else result for result in (old, new))
     gain, tally = _measure_gain(question, old, new)
     is_better = VERDICTS.index(new.verdict) > VERDICTS.index(old.verdict) and not new.exhausted
     is_unblocked = {blocker.key for blocker in old.blockers} - {blocker.key for blocker in new.blockers}
@@ -29,13 +32,14 @@ def judge_fix(fix: SuggestedFix, question: Question, old: Result, new: Result) -
         return None
     lead, *rest = describe_verdict(question, new)
     is_implied = new.verdict == "ok" and old.verdict == "fails"
-    parts = join_sentences("" if is_implied else gain, str(lead)), *rest
+    text = join_sentences("" if is_implied else gain, str(lead))
+    parts = text if verdict == new.verdict else join_sentences(text, "The files lack kinds that could stop it."), *rest
     risks = list(fix.risks)
     copies = sum(isinstance(edit, Clone) for edit in question.amendments[-1].edits)
     if (added := len(new.baseline.nodes_added) - len(old.baseline.nodes_added) - copies) > 0:
         risks.append(f"An autoscaler would add {count(added, 'node')} as soon as the change is made.")
     fix = replace(fix, result=format_parts(parts), result_parts=keep_parts(*parts), risks=risks)
-    return replace(fix, works=WORKS[new.verdict], verdict=new.verdict, tally=tally)
+    return replace(fix, works=WORKS[new.verdict], verdict=verdict, tally=tally)
 
 
 def describe_verdict(question: Question, result: Result) -> Parts:
