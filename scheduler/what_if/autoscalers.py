@@ -106,7 +106,7 @@ def _judge_pool_changes(run: Run) -> Iterator[Caveat]:
         elif drifted := list_drifting_nodes(run.before, run.after, old, pools[old.name]):
             text = (
                 f"Karpenter may replace {list_some(drifted)} of NodePool {old.name} as drifted, which is not "
-                "simulated. Give the pool a budget of 0 nodes for Drifted, and ask about their drain separately."
+                "simulated. Ask about a drain of those nodes."
             )
             yield Caveat.unknown("drift", text, subject=key)
 

@@ -19,8 +19,8 @@ from tests.what_if.manifests import budget, deployment, node, priority_class, ru
 SERVED = {"metadata": {"uid": "a15468b0-5872-4b9a-82df-bd56b452386d", "creationTimestamp": "2020-01-01T00:00:00Z"}}
 WEB = running(deployment("web", 1), "a")
 PARTIAL = [merge_patch(node("a"), SERVED), merge_patch(node("b"), SERVED), *WEB]
-HOME = merge_patch({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default"}}, SERVED)
-ACCOUNT = merge_patch(HOME, {"kind": "ServiceAccount", "metadata": {"namespace": "default"}})
+HOME = merge_patch({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}, SERVED)
+ACCOUNT = merge_patch(HOME, {"kind": "ServiceAccount", "metadata": {"name": "default", "namespace": "shop"}})
 CLASS = merge_patch(priority_class("high", 1), SERVED)
 
 

@@ -18,17 +18,27 @@ BUILDERS = {
     "Caveat.about": Level.UNKNOWN,
     "Caveat.assumption": Level.ASSUMPTION,
     "Caveat.not_checked": Level.NOT_CHECKED,
-    "plan.leave_unchecked": Level.NOT_CHECKED,
     "self._add_unknown": Level.UNKNOWN,
 }
 # The files that pass a code in a variable, and the codes and levels that no call spells out.
-INDIRECT_FILES = ["analysis.py", "comparison.py", "dips.py", "drain.py", "plan.py", "run.py", "stand_ins.py"]
+INDIRECT_FILES = [
+    "analysis.py",
+    "comparison.py",
+    "dips.py",
+    "drain.py",
+    "masked_options.py",
+    "masked_options.py",
+    "run.py",
+    "stand_ins.py",
+]
 INDIRECT_USES = {
     *(
         (code, Level.BLOCKER)
         for code in (*DIP_CODES, "unmanaged-pod", "local-data", "stuck-deletion", "unreachable-node")
     ),
     *(("other", level) for level in Level),
+    ("masked-value", Level.ASSUMPTION),
+    ("autoscaler-flag", Level.ASSUMPTION),
     ("rescaling", Level.UNKNOWN),
     ("rescaling", Level.ASSUMPTION),
     (TODAYS_NODES, Level.ASSUMPTION),

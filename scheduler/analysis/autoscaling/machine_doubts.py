@@ -137,7 +137,7 @@ class _Review:
             if not any(_selects_node(pod, labels) for pod in plugins):
                 yield (
                     f"No device plugin selects a new node of NodePool {self.name}, so it may lack {resource}. "
-                    "Give the pool the labels that the plugin selects."
+                    "Compare the pool's labels with the plugin's node selector."
                 )
 
     def _doubt_image(self, claim: NodeClaim) -> Iterator[str]:

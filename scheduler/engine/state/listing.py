@@ -50,9 +50,8 @@ def may_lack_kind(state: SimulationState, kind: str) -> bool:
         return False
     if not any(map(is_from_server, state.objects("Node"))):
         return False
-    return not (
-        is_listed(state, "Namespace") and (is_listed(state, "ServiceAccount") or is_listed(state, "PriorityClass"))
-    )
+    has_namespaces = any(map(is_from_server, state.objects("Namespace")))
+    return not (has_namespaces and (is_listed(state, "ServiceAccount") or is_listed(state, "PriorityClass")))
 
 
 def omits_kind(state: SimulationState, kind: str) -> bool:
