@@ -44,9 +44,9 @@ def _add_strategy(evidence: Evidence, pod: Pod, found: Assignment, cause: RootCa
             advice="Check why the earlier subset was passed over. A deleted pod's replacement is assigned anew.",
         )
     if seconds is None:
-        lack = " without rescheduleCriticalSeconds" if found.strategy == "Adaptive" else ""
+        words = " without rescheduleCriticalSeconds" if found.strategy == "Adaptive" else ""
         advice = f"Check the subset's maxReplicas. Only {_ADAPTIVE} moves a Pending pod."
-        return replace(cause.extend_text(f"The {found.strategy} strategy{lack} moves no pod."), advice=advice)
+        return replace(cause.extend_text(f"The {found.strategy} strategy{words} moves no pod."), advice=advice)
     if evidence.is_recent(created_us, seconds * SECOND_US + REACTION_US):
         text = f"The Adaptive strategy reschedules it once it has waited for {seconds:,}s."
         return replace(cause.extend_text(text), advice="", progress=Progress.WAITING)

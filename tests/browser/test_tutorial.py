@@ -176,7 +176,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
 
     open_section(page, next(phrases))
     click_and_load(page.get_by_role("link", name=next(phrases)))
-    page.get_by_label(next(phrases)).set_input_files(DOCS / "examples" / "search.yaml")
+    page.get_by_label(next(phrases), exact=True).set_input_files(DOCS / "examples" / "search.yaml")
     page.get_by_role("button", name=next(phrases)).click()
     expect(page.locator("h1")).to_contain_text(next(phrases), timeout=30_000)
     assert next(phrases, None) is None

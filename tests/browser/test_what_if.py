@@ -48,7 +48,7 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     visitor.page.set_viewport_size(DESK)
     page = visitor.open(f"/c/prod/what-if/?question=outage&selector={NODE}")
     expect(page.get_by_label("outage of each")).to_be_disabled()
-    expect(page.get_by_label("disruption budgets hold")).to_be_checked()
+    expect(page.get_by_label("disruption budgets hold")).not_to_be_checked()
     visitor.open(f"/c/prod/what-if/?question=drain&selector={POOL}")
     assert violations(page) == []
     page.get_by_label("Surge").fill("7")

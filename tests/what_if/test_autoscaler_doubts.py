@@ -86,7 +86,7 @@ def test_an_old_status_puts_a_groups_growth_in_doubt(tmp_path, time, most, optio
     release.write_text(yaml.safe_dump_all(GROWTH))
     output = ask_command("what_if", "apply", "-f", cluster, "--manifest", release, *options)
     assert output.startswith(start), output
-    assert ("are from 2026-01-01T09:00:00Z" in " ".join(output.split())) == (start == "unknown")
+    assert ("date from 2026-01-01T09:00:00Z" in " ".join(output.split())) == (start == "unknown")
 
 
 @pytest.mark.parametrize(("sizes", "verdict"), [((), "unknown"), (("main:1:5",), "ok")])

@@ -269,9 +269,8 @@ def _describe_tolerations(cycle: CycleContext, taint: Taint, taint_set: int) -> 
     if not (idle := [item for item in _list_idle_tolerations(cycle) if item in written]):
         return ""
     keys = list(dict.fromkeys(item.key for item in idle))
-    owned = f"toleration for the key {list_names(keys)} matches"
-    if keys[1:]:
-        owned = f"tolerations for the keys {list_names(keys)} match"
+    names = list_names(keys)
+    owned = f"tolerations for the keys {names} match" if len(keys) > 1 else f"toleration for the key {names} matches"
     is_broad = any(item.operator == "Exists" and not item.effect for item in idle)
     return join_sentences(f"Its {owned} no node's taint.", "Only one without a key matches every taint." * is_broad)
 

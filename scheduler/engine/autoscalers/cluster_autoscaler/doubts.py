@@ -85,7 +85,7 @@ def _doubt_group(answer: GroupVerdict) -> str:
 
 
 def describe_old_status(group: NodeGroup) -> str:
-    return f"The sizes of node group {group.key} are from {group.stale_since}, when cluster-autoscaler last reported."
+    return f"The sizes of node group {group.key} date from {group.stale_since}, when cluster-autoscaler last reported."
 
 
 def is_beyond_help(state: SimulationState, pod: Pod) -> bool:
