@@ -235,11 +235,17 @@ def test_scaling_to_the_same_number_writes_nothing(operator):
     assert Cluster.objects.get().seq == cluster.seq
 
 
+def read_facts(response):
+    """Return the page's own facts. A pod's brick, which is rendered only if it is not cached, has others."""
+    names = [template.name for template in response.templates]
+    return response.context[names.index("workloads/detail.html")]["facts"]
+
+
 def test_a_saved_request_shows_before_the_pods_are_replaced(browser):
     cluster = create(*build_web("a1"))
-    assert browser.get(WEB).context["facts"][0].startswith("each pod requests `1` cpu")
+    assert read_facts(browser.get(WEB))[0].startswith("each pod requests `1` cpu")
     services.objects_apply(cluster.pk, [deployment("web", 1, cpu="2")])
-    template, current = browser.get(WEB).context["facts"]
+    template, current = read_facts(browser.get(WEB))
     assert template.startswith("its template requests `2` cpu")
     assert current.startswith("each current pod requests `1` cpu")
 
