@@ -18,6 +18,7 @@ from scheduler.admin.node_taints import explain_taint_override
 from scheduler.admin.past_tables import get_shown_cluster, read_shown_state
 from scheduler.admin.preview import UnsavedForecast, forecast_drain
 from scheduler.admin.undoing import has_written, record_commit
+from scheduler.engine.commands import build_drain_command
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, join_sentences, strip_markup
 from scheduler.engine.objects import Taint, merge_patch
@@ -27,7 +28,6 @@ from scheduler.engine.values.taints import format_taint
 from scheduler.models import Cluster, Node
 from scheduler.services import execute, nodes_cordon, objects_change
 from scheduler.services.resources.node_changes import node_clone
-from scheduler.services.trials.drains import build_drain_command
 from scheduler.services.writing.commit import Committed
 from scheduler.what_if.forecast.table import Rank
 
@@ -159,7 +159,7 @@ def _change_nodes(edit: Callable[[Manifest], Manifest], cluster_id: int, names: 
 
 
 def _drain_nodes(cluster_id: int, names: list[str], actor: str, *, ignore_budgets: bool) -> Committed:
-    return execute(cluster_id, build_drain_command(tuple(names), ignore_budgets=ignore_budgets), actor=actor)
+    return execute(cluster_id, build_drain_command(names, ignore_budgets=ignore_budgets), actor=actor)
 
 
 def _list_taints(manifest: Manifest) -> list[Manifest]:

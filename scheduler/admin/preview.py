@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from scheduler import store
+from scheduler.engine.commands import build_drain_command
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.events import Event, ResetDone
 from scheduler.engine.formatting import strip_markup
@@ -18,7 +19,6 @@ from scheduler.models import Cluster
 from scheduler.selectors.past import is_past
 from scheduler.services.accounts.withholding import WITHHELD_OUTCOME, outcome_reads_values
 from scheduler.services.resources.objects import delete_objects
-from scheduler.services.trials.drains import build_drain_command
 from scheduler.services.trials.forecasts import load_unsimulated
 from scheduler.services.writing.projection.tables import load_manifest
 from scheduler.services.writing.remaining_steps import load_snapshot_facts

@@ -7,6 +7,7 @@ since the Unix epoch, on the virtual clock.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any, TypeAlias
 
 import msgspec
@@ -99,6 +100,11 @@ class DrainNodes(_Command, tag="drain", frozen=True):
     grace_seconds: int = OWN_GRACE_PERIOD
     force: bool = False
     delete_emptydir_data: bool = False
+
+
+def build_drain_command(names: Iterable[str], *, ignore_budgets: bool = False) -> DrainNodes:
+    """Return a drain that also evicts bare pods and pods with emptyDir data."""
+    return DrainNodes(tuple(names), ignore_budgets, force=True, delete_emptydir_data=True)
 
 
 class CompleteDeletions(_Command, tag="complete-deletions", frozen=True):

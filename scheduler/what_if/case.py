@@ -20,6 +20,7 @@ from scheduler.engine.commands import (
     InitializeObjects,
     LoadScenario,
     UpdateObject,
+    build_drain_command,
 )
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.controllers.initialization import build_add_commands
@@ -41,7 +42,7 @@ from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import BASE_STEPS
 from scheduler.what_if.profile import build_target_settings
 from scheduler.what_if.question import Question
-from scheduler.what_if.run import Run, Step, build_drain
+from scheduler.what_if.run import Run, Step
 
 _SCENARIO_NAME = "what-if"
 _SETTLE = Step(0, "settle")
@@ -146,7 +147,7 @@ def _build_commands(state: Simulation, step: Step) -> list[Command]:
     kind, current = step.key[0], state.cluster.get(*step.key) if step.key[0] else None
     match step.action:
         case "drain":
-            return [build_drain(name for name in step.body["names"] if state.cluster.get("Node", "", name))]
+            return [build_drain_command(name for name in step.body["names"] if state.cluster.get("Node", "", name))]
         case "initialize":
             return [InitializeObjects(tuple(map(tuple, step.body["keys"])))]
         case "add" if current is None:

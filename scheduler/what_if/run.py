@@ -24,9 +24,9 @@ from scheduler.engine.commands import (
     AdvanceClock,
     ChangeProfile,
     DeleteObject,
-    DrainNodes,
     InitializeObjects,
     UpdateObject,
+    build_drain_command,
 )
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.controllers.image_pulls import awaits_image
@@ -110,11 +110,6 @@ class _NoDepartures(Departures):
 
     def add(self, key: str, at_us: int) -> None:
         pass
-
-
-def build_drain(names: Iterable[str]) -> DrainNodes:
-    """Return the drain of nodes for which a question's options have been checked."""
-    return DrainNodes(tuple(names), force=True, delete_emptydir_data=True)
 
 
 def describe_step_limit(max_steps: int) -> Parts:
@@ -229,7 +224,7 @@ class Run(SettlingRun):
             case "delete":
                 self.apply([DeleteObject(*key, **body)])
             case "drain":
-                self.apply([build_drain(body["names"])])
+                self.apply([build_drain_command(body["names"])])
             case "recreate":
                 old_manifest = state.get_manifest(key)
                 manifest = reset_pod(old_manifest)
@@ -334,7 +329,7 @@ class Run(SettlingRun):
             waiting = [name for name in drains.list_waiting() if state.cluster.get("Node", "", name)]
             for name in list(drains.turns):
                 drains.end_turn(name)
-            self.apply(build_drain([name]) for name in waiting)
+            self.apply(build_drain_command([name]) for name in waiting)
         if not drains.turns:
             self._settle_until(lambda: not any(name in drains.blocked for name in names))
             self._settle_until(lambda: not any(_has_stopping_pod(state, name) for name in reversed(names)))

@@ -11,9 +11,9 @@ from scheduler.engine.admission.updates import find_errors, find_node_change, fi
 from scheduler.engine.commands import (
     CreateObject,
     DeleteObject,
-    DrainNodes,
     InitializeObjects,
     UpdateObject,
+    build_drain_command,
 )
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import initialize_objects
@@ -156,7 +156,7 @@ def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
 def _prepare_drain(state: SimulationState, step: ScenarioStep) -> _Effect:
     _get_target(state, step)
     check_cordon(state, step.name)
-    return partial(drain_nodes, state, DrainNodes((step.name,), force=True, delete_emptydir_data=True))
+    return partial(drain_nodes, state, build_drain_command([step.name]))
 
 
 def _prepare_drain_retry(state: SimulationState, step: ScenarioStep) -> _Effect:

@@ -10,7 +10,7 @@ from pydantic import BaseModel, ConfigDict, Field
 from scheduler.analysis.caveats import format_title
 from scheduler.analysis.stepping import examine_snapshot
 from scheduler.diagnosis.unsimulated import find_unsimulated
-from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import build_drain_command
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
@@ -112,7 +112,7 @@ class _Copy:
         self.deleted = [other for other in self.deleted if other != key]
 
     def _drain_node(self, name: str) -> None:
-        events = self._state.handle(DrainNodes((name,), force=True, delete_emptydir_data=True))
+        events = self._state.handle(build_drain_command([name]))
         self.events += events
         self.drains += events
         self.drained.append(name)

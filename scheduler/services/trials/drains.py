@@ -1,15 +1,10 @@
 """Builds the drain that the Drain buttons make."""
 
-from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import build_drain_command
 from scheduler.engine.formatting import count
 from scheduler.services.edits.changed_fields import make_plain
 from scheduler.services.edits.purposes import Purpose
 from scheduler.services.trials.tries import TriedChange
-
-
-def build_drain_command(names: tuple[str, ...], *, ignore_budgets: bool = False) -> DrainNodes:
-    """Return a drain that also evicts bare pods and pods with emptyDir data."""
-    return DrainNodes(names, ignore_budgets, force=True, delete_emptydir_data=True)
 
 
 def build_drain_change(names: tuple[str, ...], name: str, subject: str, *, ignore_budgets: bool) -> TriedChange:

@@ -5,10 +5,10 @@ from django.urls import reverse
 
 from scheduler import services, store
 from scheduler.admin.preview import forecast_drain
+from scheduler.engine.commands import build_drain_command
 from scheduler.manifests.sources import Source
 from scheduler.selectors.run_losses import describe_losses
 from scheduler.services.loading.imports import cluster_import
-from scheduler.services.trials.drains import build_drain_command
 from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.board.edits.forecasting import finish_run, forecast_last
 from tests.diagnosis.objects import event, merge, node, pod

@@ -71,5 +71,5 @@ def _helps_nowhere(cycle: Cycle, rows: list[int]) -> bool:
 
 
 def _describe_equals(priority: int) -> str:
-    """A pod without a raised priority is not expected to preempt."""
+    """Say that no pod in the way has a lower priority. Return "" for a priority that was not raised."""
     return f"It cannot preempt the pods in its way: their priority is not below its {priority:,}." * (priority > 0)
