@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 
 from scheduler.engine.patterns import compile_lazily
 from scheduler.manifests.describe import is_describe
+from scheduler.manifests.fences import FENCE, unnest_fences
 from scheduler.manifests.text import PROMPT, WARNING
 
-_FENCE = rb"(?:`{3,}|~{3,})[^\n]*"
 _ERROR = rb"(?:Error from server|[Ee]rror: |Unable to connect to the server)[^\n]*"
-_NOISE = compile_lazily(rb"\n(?:(?P<separator>%b|%b)|(?P<error>%b)|%b)" % (_FENCE, PROMPT, _ERROR, WARNING))
+_NOISE = compile_lazily(rb"\n(?:(?P<separator>%b|%b)|(?P<error>%b)|%b)" % (FENCE, PROMPT, _ERROR, WARNING))
 _OBJECT = compile_lazily(
     rb'(?:^|[{,])(?:[ \t-]|\xc2\xa0)*+"?(?:apiVersion|kind|metadata|items|spec)"?[ \t]*:', re.MULTILINE
 )
@@ -45,7 +45,10 @@ def split_pasted_text(text: bytes, has_content: Callable[[bytes], object] = cont
     `has_content` tells the sections to parse from the text around them.
     """
     text = b"\n" + text.removeprefix(b"\xef\xbb\xbf")
-    if b"\n==== START logs" in text or not _NOISE.search(text):  # `cluster-info dump` embeds arbitrary log lines
+    if b"\n==== START logs" in text:  # `cluster-info dump` embeds arbitrary log lines
+        return None
+    text = unnest_fences(text, _OBJECT.search)
+    if not _NOISE.search(text):
         return None
     pasted = PastedText()
     for offset, section in _split(text, pasted):

@@ -14,6 +14,7 @@ from scheduler.manifests.items import DuplicateKey, Item, TakeRecord
 from scheduler.manifests.limits import Limits
 from scheduler.manifests.locate import field_line
 from scheduler.manifests.record import RECORD_FIELD
+from scheduler.manifests.syntax_errors import locate_syntax_error
 
 _BREAK = re.compile(r"\r\n|[\n\r\x85\u2028\u2029]")
 _TABLE = re.compile(r"\s*(?:Name: {2,}\S|(?:NAMESPACE|NAME|LAST SEEN) {2,}[A-Z])")  # kubectl describe, kubectl get
@@ -72,8 +73,7 @@ def read_yaml(
         advice = "; render any {{ templates }} first" if is_template else ""
         raise FileError(InputProblem(name, broken.line, broken.message + advice)) from None
     except yaml.MarkedYAMLError as error:
-        mark = error.problem_mark or error.context_mark
-        detail = ", ".join(part for part in (error.context, error.problem) if part)
+        mark, detail = locate_syntax_error(text, error)
         raise FileError(
             InputProblem(name, mark.line + 1 if mark else 0, f"malformed YAML: {detail}{_advice(text, lines, mark)}")
         ) from None

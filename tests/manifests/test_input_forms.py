@@ -6,6 +6,7 @@ import json
 import os
 import random
 import tarfile
+from textwrap import indent
 
 import pytest
 import yaml
@@ -58,6 +59,40 @@ def test_pasted_errors_are_reported_and_line_numbers_are_kept():
     assert "objects may be missing. (dump:1)" in warnings(read(f"Error from server (Forbidden): pods\n{NODE}"))
     assert faults(f"Look\n```\n{POD}  priority: high\n```").startswith("error: dump:12: Pod shop/web-1: spec.priority")
     assert faults(f"{POD}$ ls\n  nodeSelector: {{a: b}}\n")
+
+
+@pytest.mark.parametrize("dump", [yaml.dump, json.dumps])
+@pytest.mark.parametrize("first", ["", "  ", "> "])
+@pytest.mark.parametrize(
+    ("opening", "margin"),
+    [("  ", "  "), ("\t", "\t"), ("> ", "> "), (">", ">"), ("> > ", "> > "), ("1. ", "   "), ("> - ", ">   ")],
+)
+def test_a_fenced_block_is_read_in_a_list_or_a_quote(first, opening, margin, dump):
+    node, pod = (f"---\n{dump(one)}\n```\n" for one in TWO)
+    text = f"- Mine:\n{first}```yaml\n{indent(node, first)}\nYours:\n\n{opening}```\n{indent(pod, margin)}Thanks"
+    assert manifests(text) == manifests(text.replace("\n", "\r\n")) == TWO
+
+
+def test_a_quoted_block_keeps_its_line_numbers_and_the_fences_in_its_values():
+    pod = POD.replace("metadata:\n", "metadata:\n  annotations:\n    a: |\n      ```\n      > b\n      ```\n")
+    [read_pod] = manifests(indent(f"```\n{pod}```\n", "> "))
+    assert read_pod["metadata"]["annotations"] == {"a": "```\n> b\n```\n"}
+    assert faults(indent(f"Look\n```\n{POD}  priority: high\n```", "> ")).startswith("error: dump:12: Pod shop/web-1")
+
+
+@pytest.mark.parametrize(
+    ("mistake", "error"),
+    [
+        ('a: "b\nc: d\n', "2: malformed YAML: the quote that opens here is not closed"),
+        ("a: 'b\nc: d\n---\ne: f\n", "2: malformed YAML: the quote that opens here is not closed"),
+        ('a: "b\nc: d\ne: "f"\n', "2: malformed YAML: the quote that opens here is not closed before line 4"),
+        ("a\n\n# b\nc: d\n", "2: malformed YAML: while scanning a simple key"),
+        ("a: [b\nc: d\n", "its [ opens in line 2"),
+        ('a: "b\n  c"\nd: e: f\n', "4: malformed YAML: mapping values"),
+    ],
+)
+def test_a_syntax_error_names_the_line_of_the_mistake(mistake, error):
+    assert error in faults(f"kind: Pod\n{mistake}")
 
 
 def test_a_prompt_inside_a_value_is_kept():
