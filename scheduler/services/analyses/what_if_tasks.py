@@ -26,6 +26,7 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import alive
 from scheduler.execution.redis import Unavailable, client
+from scheduler.execution.transport import acquire_producer
 from scheduler.manifests.instance_types.catalog import build_catalog
 from scheduler.manifests.instance_types.files import TypeFiles
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState, WhatIfTask
@@ -71,9 +72,10 @@ def add_tasks(job_id: int, tasks: Iterable[Task]) -> None:
 def send_tasks(job_id: int, task_ids: list[int]) -> None:
     """Send what-if tasks to the Celery workers or, if there are none, run them in a thread of this process."""
     if alive(ROLE):
-        with suppress(*Unsendable), current_app.producer_or_acquire() as producer:
-            for task_id in task_ids:
-                current_app.send_task(TASK, args=[task_id], queue=QUEUE, producer=producer, retry=False)
+        with suppress(*Unsendable):
+            with acquire_producer() as producer:
+                for task_id in task_ids:
+                    current_app.send_task(TASK, args=[task_id], queue=QUEUE, producer=producer, retry=False)
             return
     if _standby.acquire(blocking=False):
         threading.Thread(target=_run_in_thread, daemon=True, name=f"what-if-{job_id}").start()

@@ -26,6 +26,7 @@ from django.utils import timezone
 from scheduler.engine.errors import PodiumError
 from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import executor_now
+from scheduler.execution.transport import acquire_producer
 from scheduler.manifests.archives import HEADER_BYTES, is_archive
 from scheduler.manifests.excerpts import excerpts, may_hold_secrets
 from scheduler.manifests.instance_types.catalog import SuppliedInputs
@@ -117,7 +118,8 @@ def send(job_id: int) -> None:
         in_background(job_id)
         return
     try:
-        current_app.send_task(TASK, args=[job_id], retry=False, ignore_result=True)
+        with acquire_producer() as producer:
+            current_app.send_task(TASK, args=[job_id], producer=producer, retry=False, ignore_result=True)
     except Unsendable:
         in_background(job_id)
 

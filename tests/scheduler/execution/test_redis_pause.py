@@ -14,6 +14,8 @@ from scheduler import services
 from scheduler.execution import load_report, presence, redis, transport
 from scheduler.execution.tasks import map_range
 from scheduler.execution.wakeup import WakeupListener
+from scheduler.services.analyses import what_if_tasks
+from scheduler.services.loading import import_jobs
 from scheduler.services.writing import group_sending, notifications
 from tests.dashboard.board.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster
@@ -129,6 +131,21 @@ def test_a_step_is_computed_in_place_if_redis_hangs_as_its_tasks_are_sent(stop_r
         stepped = services.cycle_step(cluster.pk)
         assert "computed in process" in load_report(cluster.pk, stepped.number)["note"]
         assert len(waits) == 1
+
+
+@pytest.mark.parametrize("is_import", [False, True])
+def test_a_job_runs_in_process_if_redis_hangs_as_it_is_sent(stop_redis, waits, monkeypatch, is_import):
+    monkeypatch.setitem(transport._TRANSPORT_OPTIONS, "socket_timeout", 0.1)
+    monkeypatch.setattr(import_jobs, "executor_now", lambda: "celery")
+    monkeypatch.setattr(what_if_tasks, "alive", lambda role: True)
+    monkeypatch.setattr(import_jobs, "job_run", run := Mock(return_value=None))
+    monkeypatch.setattr(what_if_tasks, "run_next_task", run)
+    with stop_redis():
+        waits.clear()
+        for _ in range(2):
+            import_jobs.send(1) if is_import else what_if_tasks.send_tasks(1, [1])
+        assert len(waits) == 1
+        wait_until(lambda: run.called)
 
 
 def test_the_pause_outlasts_probes_that_time_out(stop_redis, waits, monkeypatch):
