@@ -7,6 +7,7 @@ from django.test import Client
 
 from dashboard.clusters.views.manage import EACH
 from dashboard.common.search import search_rows
+from dashboard.common.search_limit import MAX_SEARCH_LENGTH
 from scheduler.models import Node, Pod
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -97,3 +98,15 @@ def test_the_palette_finds_lessons_by_title_and_then_by_text(browser):
     assert search("preempt")[:2] == ["Preemption victims", "Preemption and disruption budgets"]
     assert search("backoff")[0] == "The three queues"
     assert search(" ") == search("preempt zebra") == []
+
+
+@pytest.mark.parametrize(
+    "address",
+    ["/c/demo/pods/?q=", "/c/demo/cycles/?pod=", "/admin/scheduler/pod/?q=", "/admin/scheduler/event/?q=a/"],
+)
+def test_a_search_is_answered_up_to_its_limit_and_refused_beyond(admin_client, plain_static, address):
+    a_cluster(name="demo", nodes=1, pods=1)
+    words = "+".join(chr(0x4E00 + number) for number in range(1_100))
+    assert admin_client.get(address + words[: MAX_SEARCH_LENGTH - 2]).status_code == 200
+    refused = admin_client.get(address + words)
+    assert (refused.status_code, "The search is too long" in refused.text) == (400, True)
