@@ -7,7 +7,7 @@ from scheduler.engine.formatting import count
 
 
 class Health(StrEnum):
-    """How a workload stands, worst first. A stuck one has its replicas, but a further pod is unready or refused."""
+    """How a workload stands, worst first. A stuck one has its replicas, but also an unready pod or a failure."""
 
     FAILED = "failed"
     DOWN = "down"
@@ -60,7 +60,9 @@ def describe_short(short: int, harmed: int, verb: str) -> str:
 
 
 def describe_replicas(ready: int, desired: int, is_desired_known: bool = True) -> str:
-    """Return a phrase such as "**2 of 3** replicas ready"."""
+    """Return a phrase such as "**2 of 3** replicas ready", or with a surplus "**4** replicas ready, **2** wanted"."""
     if not is_desired_known:
         return f"**{count(ready, 'pod')}** ready, of an unknown number"
+    if ready > desired:
+        return f"**{ready:,}** {'replica' if ready == 1 else 'replicas'} ready, **{desired:,}** wanted"
     return f"**{ready:,} of {desired:,}** {'replica' if desired == 1 else 'replicas'} ready"

@@ -20,6 +20,11 @@ def explain_old_pods(state: Simulation, summary: WorkloadSummary) -> str:
     return "it is paused" if is_paused else _explain_refusal(state, summary)
 
 
+def explain_failure(state: Simulation, summary: WorkloadSummary) -> str:
+    """Return the error of the workload's failing controller, or "" if none fails."""
+    return (_explain_refusal(state, summary) or "the last reconcile failed") if summary.is_failing else ""
+
+
 def _explain_refusal(state: Simulation, summary: WorkloadSummary) -> str:
     """During a rollout, only the new controller lacks pods."""
     refused = [summarize_workload(state, key) for key in summary.members if key in state.work.failures]

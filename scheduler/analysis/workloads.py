@@ -81,6 +81,7 @@ class WorkloadSummary:
     `lacking`: for DaemonSets and static pods, the working nodes that should have a pod and do not.
     Of the desired pods, so many belong `on_lost_nodes`, or to Jobs that are `suspended` or have `failed`.
     `is_stuck`: a pod is unready, Pending or refused, a reconcile fails, or one of an owner's controllers is not whole.
+    `is_failing`: a reconcile of it, or of a workload below it, fails. `run_obstacles.explain_failure` gives the error.
     `omitted` counts the pods that the status reports and that the input does not show for lack of `omitted_kind`.
     `ready` then comes from the status.
     """
@@ -101,6 +102,7 @@ class WorkloadSummary:
     failed: int = 0
     is_desired_known: bool = True
     is_stuck: bool = False
+    is_failing: bool = False
     omitted: int = 0
     omitted_kind: str = ""
     frozen: int = 0  # the replicas that the subsets keep while their UnitedDeployment's controller fails
@@ -349,6 +351,7 @@ def _add_up(family: Family, parts: list[WorkloadSummary]) -> WorkloadSummary:
     has_only_jobs = all(part.key[0] == "Job" for part in parts if part.desired)
     for part in parts:
         total.is_stuck |= part.health is not Health.WHOLE
+        total.is_failing |= part.is_failing
         if part.failed and not has_only_jobs:
             continue
         total.desired += part.desired
@@ -444,11 +447,12 @@ def _count_controller(
     else:
         _fill_desired(state, summary, pods, before)
     has_waiting_pods = len(placed) < len(summary.pods) and len(summary.pending) > len(summary.reserved)
-    summary.is_stuck = bool(summary.unready or has_waiting_pods or find_failing(state, key))
+    summary.is_failing = bool(find_failing(state, key))
     if key[0] == "UnitedDeployment" and find_reconcile_error(state, key):
         parts = (state.cluster.get(*part) for part in owners_of(state, key[1]).of(key))
-        summary.is_stuck = True
+        summary.is_failing = True
         summary.frozen = sum(part.spec.replicas or 0 for part in parts if isinstance(part, Workload))
+    summary.is_stuck = bool(summary.unready or has_waiting_pods or summary.is_failing)
     return summary
 
 

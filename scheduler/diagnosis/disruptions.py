@@ -408,7 +408,7 @@ def _describe_return(evidence: Evidence, owner: ObjectKey) -> str:
     summary = evidence.workloads.get(owner)
     if summary is None or not summary.desired:
         return ""
-    if not summary.is_desired_known:
+    if not summary.is_desired_known or summary.ready > summary.desired:
         return f"The workload has {count(summary.ready, 'ready pod')}."
     ready = f"{summary.ready} of {count(summary.desired, 'pod')} ready"
     return f"The workload has only {ready}." if summary.health.is_short else f"The workload has {ready} again."

@@ -10,16 +10,13 @@ from dashboard.common.formatting import parse_timestamp
 from dashboard.common.run_colours import RunColours, assign_subset_colours
 from dashboard.common.subset_labels import format_counts
 from dashboard.uniteddeployments.presenters.subsets import count_pods
-from scheduler.analysis.reconcile_errors import find_reconcile_error
+from scheduler.analysis.run_obstacles import explain_failure
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.controllers.united_deployments import existing_subsets
-from scheduler.engine.formatting import count
-from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
-from scheduler.engine.uniteddeployment.state import ExistingSubset
 
 NAMED = 6
 KIND = "UnitedDeployment"
@@ -34,11 +31,11 @@ def build_rows(simulation: Simulation, now_us: int, colours: RunColours | None =
 
 
 def sum_rows(found: list[dict[str, Any]]) -> dict[str, int]:
-    """Return the desired and ready pods of all rows, and how many rows are stuck. A surplus makes up for no lack."""
+    """Return the desired and ready pods of all rows, and how many rows fail. A surplus makes up for no lack."""
     return {
         "desired": sum(row["wanted"] for row in found),
         "ready": sum(min(row["ready"], row["wanted"]) for row in found),
-        "stuck": sum(row["is_stuck"] for row in found),
+        "failing": sum(bool(row["fails"]) for row in found),
     }
 
 
@@ -54,7 +51,7 @@ def _build_row(
     subsets = [(name, one["ready"]) for name, one in counts.items()]
     styles = colours.get_palette(key)(names)
     sums = {what: sum(one[what] for one in counts.values()) for what in ("pods", "updated", "ready")}
-    summary, error = summarize_workload(simulation, key), find_reconcile_error(simulation, key)
+    summary = summarize_workload(simulation, key)
     return {
         "namespace": namespace,
         "name": ud.name,
@@ -63,27 +60,13 @@ def _build_row(
         **sums,
         "wanted": summary.desired if ud.spec.replicas is None else ud.spec.replicas,
         "is_short": summary.health.is_short,
-        "is_stuck": error is not None,
         "age": "<unknown>" if created is None else render_age(now_us, created),
         "parts": _build_segments(subsets, ud.spec.replicas or 0, styles),
         "named": _build_legend(subsets, styles),
         "unnamed": max(len(subsets) - NAMED, 0),
         "subsets": format_counts(dict(subsets)),
-        "fails": error.describe() if error else _describe_failure(simulation, key, held),
+        "fails": explain_failure(simulation, summary),
     }
-
-
-def _describe_failure(simulation: Simulation, key: ObjectKey, held: dict[str, ExistingSubset]) -> str:
-    """Return a short message if the last reconcile of the UnitedDeployment or of its workloads failed, otherwise ""."""
-    failures = simulation.work.failures
-    if key in failures:
-        return "last reconcile failed"
-    failing = [name for name, one in held.items() if (one.kind.label, key[1], one.workload) in failures]
-    if not failing:
-        return ""
-    return (
-        "its workload cannot create pods" if len(held) == 1 else f"{count(len(failing), 'workload')} cannot create pods"
-    )
 
 
 def _build_legend(subsets: list[tuple[str, int]], colours: Mapping[str, int]) -> list[dict[str, Any]]:

@@ -7,7 +7,8 @@ from dashboard.workloads.presenters.replicas import build_bar
 from scheduler import store
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.health import Health
-from scheduler.analysis.reconcile_errors import find_reconcile_error
+from scheduler.analysis.run_obstacles import explain_failure
+from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.models import Cluster
 from scheduler.selectors.inventory import get_workloads
 
@@ -21,19 +22,25 @@ def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     with store.reading(cluster.pk, cluster.seq) as simulation:
         unrun = (is_expandable(simulation, workload) for workload in workloads if not workload.omitted)
         is_unsettled = any(unrun) and not simulation.settings.controllers
-        errors = [(one.key, error) for one in page if (error := find_reconcile_error(simulation, one.key))]
+        errors = [(workload.key, explain_failure(simulation, workload)) for workload in page if workload.is_failing]
     return show(
         request,
         "workloads/list.html",
         "workloads",
         cluster,
         rows=[(workload, build_bar(workload)) for workload in page],
-        reconcile_errors=errors,
+        errors=errors,
         paging=page,
         total=len(workloads),
         short=sum(workload.health.is_short for workload in workloads),
-        stuck=sum(workload.health is Health.STUCK for workload in workloads),
+        failing=sum(workload.is_failing for workload in workloads),
+        waiting=sum(map(_awaits_extra_pod, workloads)),
         has_unknown=not all(workload.is_desired_known for workload in page),
         is_unsettled=is_unsettled,
         omitted_kinds=sorted({workload.omitted_kind for workload in workloads if workload.omitted}),
     )
+
+
+def _awaits_extra_pod(workload: WorkloadSummary) -> bool:
+    """Return whether it has its replicas and a working controller, but a further pod is Pending or unready."""
+    return workload.health is Health.STUCK and not workload.is_failing and bool(workload.unready or workload.pending)

@@ -572,8 +572,8 @@ def test_a_wish_of_many_new_pods_is_not_rehearsed_while_the_page_waits(browser, 
 def test_the_list_tells_that_workloads_cannot_make_pods(browser):
     run(made("a", "n" * 60, "m" * 60).pk, 12)
     page = browser.get("/c/demo/uniteddeployments/")
-    assert page.context["rows"][0]["fails"] == "2 workloads cannot create pods"
-    assert "2 workloads cannot create pods" in page.content.decode()
+    assert page.context["rows"][0]["fails"].endswith("must be no more than 63 characters")
+    assert "it has a failing controller" in page.content.decode()
 
 
 @pytest.mark.slow
