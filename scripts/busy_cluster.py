@@ -5,6 +5,7 @@ anti-affinity. At 80%, there are about 20 pods per node, and the cluster does no
 """
 
 import json
+import math
 import random
 import sys
 from collections.abc import Iterator, Sequence
@@ -98,10 +99,13 @@ def _build_workload(
         template = {"metadata": {"labels": selected}, "spec": pod}
         return {"replicas": size, "selector": {"matchLabels": selected}, "template": template}
 
-    deployment = _build_object("apps/v1", "Deployment", app, namespace, spec=build_spec({"app": app}), status=ready)
+    updated = ready | {"updatedReplicas": size}
+    deployment = _build_object("apps/v1", "Deployment", app, namespace, spec=build_spec({"app": app}), status=updated)
     replica_set = _build_object(
         "apps/v1", "ReplicaSet", f"{app}-abc", namespace, deployment, labels, spec=build_spec(labels), status=ready
     )
+    sizes = {"desired-replicas": size, "max-replicas": math.ceil(1.25 * size)}
+    replica_set["metadata"]["annotations"] = {f"deployment.kubernetes.io/{name}": str(sizes[name]) for name in sizes}
     yield from (deployment, replica_set)
     if draw.random() < BUDGET_SHARE:
         spec = {"selector": selector, "maxUnavailable": 1}

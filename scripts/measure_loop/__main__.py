@@ -14,10 +14,9 @@ from functools import partial
 from pathlib import Path
 from statistics import median
 
-from scripts.measure_loop.client import LoopBoard, serve_boards
+from scripts.measure_loop.client import LoopBoard, measure_action, serve_boards
 from scripts.measure_loop.clusters import make_cluster, make_history
 from scripts.support import ROOT
-from scripts.support.processes import wait_until
 from scripts.support.server import Server
 
 _Action = Callable[..., None]
@@ -58,17 +57,6 @@ _PAGES = {
     "UnitedDeployment": ["lanes", "uniteddeployments/shop/cart/"],
 }
 _LATER_PANELS = [f"workloads/Deployment/shop/front/{panel}/" for panel in ("eviction", "room")]
-
-
-def _measure_action(boards: list[LoopBoard], label: str, action: _Action, *arguments: str, times: int = 1) -> None:
-    """Take an action on each board in turn, so that a change in the machine's speed reaches both sizes."""
-    server = boards[0].server
-    for board in boards * times:
-        cpu, received = server.read_cpu(), board.count_received()
-        action(board, *arguments)
-        wait_until(board.is_quiet, 0)  # work that outlasts the response counts too
-        if label:
-            board.samples[label].append((max(server.read_cpu() - cpu, 0.001), board.count_received() - received))
 
 
 def _play_loop(measure: _Action) -> None:
@@ -169,7 +157,7 @@ def _play_round(checkout: Path, part: str) -> tuple[list[LoopBoard], int]:
     """Play one comparison on a new server. Return its two boards, and the MiB of the web process."""
     load, sizes, play = _PARTS[part]
     with serve_boards(checkout, load, sizes) as boards:
-        play(partial(_measure_action, boards))
+        play(partial(measure_action, boards))
         server = boards[0].server
         memory = max(process.memory_info().rss for process in server.processes if "web" in process.cmdline()) >> 20
     return boards, memory

@@ -2,7 +2,7 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
@@ -91,6 +91,18 @@ class LoopBoard(Board):
     def add_pod(self) -> None:
         pod, headers = make_pod(f"extra-{self.edits}"), {"Authorization": f"Bearer {self.server.api_token}"}
         self.server.request("POST", f"/api/v1/clusters/{self.name}/objects", json=pod, headers=headers)
+
+
+def measure_action(
+    boards: Sequence[LoopBoard], label: str, action: Callable[..., None], *arguments: str, times: int = 1
+) -> None:
+    """Take an action on each board in turn, so that a change in the machine's speed reaches them all."""
+    for board in [*boards] * times:
+        cpu, received = board.server.read_cpu(), board.count_received()
+        action(board, *arguments)
+        wait_until(board.is_quiet, 0)  # work that outlasts the response counts too
+        if label:
+            board.samples[label].append((max(board.server.read_cpu() - cpu, 0.001), board.count_received() - received))
 
 
 @contextmanager

@@ -13,7 +13,7 @@ _CONTAINER = {"name": "c", "image": "app:1", "resources": {"requests": {"cpu": "
 _READY = [{"type": "Ready", "status": "True"}]
 
 
-def _make_object(
+def make_object(
     api: str,
     kind: str,
     name: str,
@@ -58,18 +58,18 @@ def _make_pods(owner: _Manifest, hosts: Sequence[str]) -> Iterator[_Manifest]:
         spec = template["spec"] | ({"nodeName": host} if host else {})
         status = {"phase": "Running", "conditions": _READY} if host else {"phase": "Pending"}
         name, labels = f"{meta['name']}-{number}", template["metadata"]["labels"]
-        yield _make_object("v1", "Pod", name, meta["namespace"], owner, labels, spec=spec, status=status)
+        yield make_object("v1", "Pod", name, meta["namespace"], owner, labels, spec=spec, status=status)
 
 
-def _make_deployment(app: str, namespace: str, cpu: int, rule: str, hosts: Sequence[str]) -> Iterator[_Manifest]:
+def make_deployment(app: str, namespace: str, cpu: int, rule: str, hosts: Sequence[str]) -> Iterator[_Manifest]:
     """Yield a Deployment and its objects, with the statuses that their controllers would have written."""
     size, ready = len(hosts), sum(map(bool, hosts))
     status = {"replicas": size, "readyReplicas": ready, "availableReplicas": ready}
     spec = {"replicas": size} | _make_template(app, cpu, rule)
-    owner = _make_object("apps/v1", "Deployment", app, namespace, spec=spec, status=status | {"updatedReplicas": size})
+    owner = make_object("apps/v1", "Deployment", app, namespace, spec=spec, status=status | {"updatedReplicas": size})
     spec = {"replicas": size} | _make_template(app, cpu, rule, **{"pod-template-hash": "abc"})
     labels = spec["selector"]["matchLabels"]
-    replicas = _make_object("apps/v1", "ReplicaSet", f"{app}-abc", namespace, owner, labels, spec=spec, status=status)
+    replicas = make_object("apps/v1", "ReplicaSet", f"{app}-abc", namespace, owner, labels, spec=spec, status=status)
     notes = {"desired-replicas": size, "max-replicas": math.ceil(1.25 * size)}
     replicas["metadata"]["annotations"] = {f"deployment.kubernetes.io/{key}": str(notes[key]) for key in notes}
     yield from (owner, replicas, *_make_pods(replicas, hosts))
@@ -77,7 +77,7 @@ def _make_deployment(app: str, namespace: str, cpu: int, rule: str, hosts: Seque
         spec = {"selector": owner["spec"]["selector"], "maxUnavailable": 1}
         status = {"currentHealthy": ready, "desiredHealthy": size - 1, "expectedPods": size}
         status["disruptionsAllowed"] = int(ready == size)
-        yield _make_object("policy/v1", "PodDisruptionBudget", app, namespace, spec=spec, status=status)
+        yield make_object("policy/v1", "PodDisruptionBudget", app, namespace, spec=spec, status=status)
 
 
 def make_cluster(nodes: int, pods_per_node: int = _USUAL_PODS) -> Iterator[_Manifest]:
@@ -91,14 +91,14 @@ def make_cluster(nodes: int, pods_per_node: int = _USUAL_PODS) -> Iterator[_Mani
             "conditions": _READY,
             "nodeInfo": {"kubeletVersion": "v1.34.3"},
         }
-        yield _make_object("v1", "Node", name, labels={_HOST: name, _ZONE: f"zone-{'abc'[number % 3]}"}, status=status)
+        yield make_object("v1", "Node", name, labels={_HOST: name, _ZONE: f"zone-{'abc'[number % 3]}"}, status=status)
     for name in ("default", "shop", "kube-system", *(f"team-{number}" for number in range(20))):
-        yield _make_object("v1", "Namespace", name)
+        yield make_object("v1", "Namespace", name)
     for app in ("network", "logs", "metrics"):
-        owner = _make_object("apps/v1", "DaemonSet", app, "kube-system", spec=_make_template(app, 100))
+        owner = make_object("apps/v1", "DaemonSet", app, "kube-system", spec=_make_template(app, 100))
         yield from (owner, *_make_pods(owner, hosts))
-    yield from _make_deployment("front", "shop", 100, "spread", [hosts[n % nodes] for n in range(160)] + [""] * 40)
-    yield from _make_deployment("render", "shop", 20_000, "", [""] * 5)
+    yield from make_deployment("front", "shop", 100, "spread", [hosts[n % nodes] for n in range(160)] + [""] * 40)
+    yield from make_deployment("render", "shop", 20_000, "", [""] * 5)
     subsets = [
         {"name": zone, "nodeSelectorTerm": {"matchExpressions": [{"key": _ZONE, "operator": "In", "values": [zone]}]}}
         for zone in ("zone-a", "zone-b", "zone-c")
@@ -106,14 +106,14 @@ def make_cluster(nodes: int, pods_per_node: int = _USUAL_PODS) -> Iterator[_Mani
     inner = _make_template("cart", 100)
     template = {"deploymentTemplate": {"metadata": inner["template"]["metadata"], "spec": inner}}
     spec = {"replicas": 12, "selector": inner["selector"], "template": template, "topology": {"subsets": subsets}}
-    yield _make_object("apps.kruise.io/v1alpha1", "UnitedDeployment", "cart", "shop", spec=spec)
+    yield make_object("apps.kruise.io/v1alpha1", "UnitedDeployment", "cart", "shop", spec=spec)
     free, left, number = dict.fromkeys(hosts, 14_000), (pods_per_node - 3) * nodes - 205, 0
     while left > 0:
         cpu = draw.choice((100, 250, 250, 500, 500, 1000, 2000)) * _USUAL_PODS // pods_per_node
         roomy = [name for name in hosts if free[name] >= cpu]
         chosen = draw.sample(roomy, min(draw.choice((2, 3, 3, 6, 6, 12, 30)), len(roomy), left))
         rule = draw.choice(("spread", "spread", "apart", ""))
-        yield from _make_deployment(f"app-{number}", f"team-{number % 20}", cpu, rule, chosen)
+        yield from make_deployment(f"app-{number}", f"team-{number % 20}", cpu, rule, chosen)
         free |= {name: free[name] - cpu for name in chosen}
         left, number = left - len(chosen), number + 1
 

@@ -1,0 +1,1 @@
+"""The benchmark of everyday actions on large clusters."""

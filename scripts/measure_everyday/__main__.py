@@ -1,0 +1,109 @@
+"""Measure everyday actions on large clusters: `python -m scripts.measure_everyday [CLUSTER…] [--baseline REVISION]`.
+
+On Linux, it starts `podium up` for this checkout and for the baseline, and takes each action on both in turn, with an
+imitated board open. An edit includes its forecast and the causes that follow it. A figure is the median over all rounds
+but the first: the CPU seconds of all server processes, less what they use when idle, or the decoded bytes.
+The loop is the sum of its seven actions. Exits with status 1 if a floor is missed.
+"""
+
+import argparse
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack
+from functools import partial
+from statistics import median
+
+from scripts.measure_everyday.actions import LOOP, EverydayBoard, play_loop, play_other_actions
+from scripts.measure_everyday.clusters import CLUSTERS
+from scripts.measure_loop.client import measure_action
+from scripts.support import ROOT
+from scripts.support.checkouts import prepare_checkout
+from scripts.support.server import run_server
+
+type _Costs = dict[str, list[float]]  # each action's CPU seconds and bytes
+_CPU, _BYTES = 0, 1
+_FLOOR_BASELINE = "807d7f57"  # 0.8.0
+# An action on busy-1000, its figure, what that is divided by, and the highest ratio allowed.
+_FLOORS = (
+    ("The loop", _BYTES, _FLOOR_BASELINE, 0.4),
+    ("The loop", _CPU, _FLOOR_BASELINE, 0.65),
+    ("Cordon", _CPU, _FLOOR_BASELINE, 0.6),
+    ("Cordon", _BYTES, "busy-100", 1.6),
+    ("Back", _BYTES, "busy-100", 1.6),
+)
+_MAX_INCOMPLETE_RATIO = 1.6
+
+
+def _summarize(board: EverydayBoard) -> _Costs:
+    costs = {label: list(map(median, zip(*samples, strict=True))) for label, samples in board.samples.items()}
+    return costs | {"The loop": [sum(costs[label][figure] for label in LOOP) for figure in (_CPU, _BYTES)]}
+
+
+def _measure_cluster(name: str, options: argparse.Namespace, parser: argparse.ArgumentParser) -> list[_Costs]:
+    """Return the costs on this checkout, and then those on the baseline if there is one."""
+    objects = CLUSTERS[name](options.seed)
+    with ExitStack() as stack:
+        checkouts = [ROOT, *([prepare_checkout(options.baseline, stack, parser)] if options.baseline else [])]
+        servers = [stack.enter_context(run_server(checkout)) for checkout in checkouts]
+        boards = [EverydayBoard(server, name, stack, objects) for server in servers]
+        for server in servers:
+            server.calibrate()
+        measure = partial(measure_action, boards)
+        measure("First board", EverydayBoard.load)
+        play_loop(lambda _, *action, **times: measure("", *action, **times))
+        for _ in range(options.rounds):
+            play_loop(measure)
+        if options.all:
+            play_other_actions(measure)
+        return list(map(_summarize, boards))
+
+
+def _print_costs(name: str, sides: list[_Costs]) -> None:
+    print(f"\n{name:24}{'CPU s':>9}{'kB':>9}" + f"{'baseline':>9}{'kB':>9}{'ratio':>9}{'ratio':>9}" * len(sides[1:]))
+    for label, (cpu, size) in sides[0].items():
+        cells = f"{cpu:9.3f}{size / 1000:9.1f}"
+        for old_cpu, old_size in (side[label] for side in sides[1:]):
+            cells += f"{old_cpu:9.3f}{old_size / 1000:9.1f}{cpu / old_cpu:9.2f}{size / max(old_size, 1):9.2f}"
+        print(f"{label:24}{cells}", flush=True)
+
+
+def _list_ratios(results: dict[str, list[_Costs]], baseline: str | None) -> Iterator[tuple[str, float, float]]:
+    """Yield the title, the ratio and the limit of each floor that has been measured."""
+    if "busy-1000" not in results:
+        return
+    busy = results["busy-1000"][0]
+    divisors = {name: sides[0] for name, sides in results.items()} | {baseline: results["busy-1000"][-1]}
+    for label, figure, divisor, limit in _FLOORS:
+        if divisor in divisors:
+            title = f"{label}, {('CPU', 'bytes')[figure]} ÷ {divisor}"
+            yield title, busy[label][figure] / divisors[divisor][label][figure], limit
+    if incomplete := divisors.get("incomplete-1000"):
+        yield (
+            "Cordon, CPU of incomplete ÷ busy",
+            incomplete["Cordon"][_CPU] / busy["Cordon"][_CPU],
+            _MAX_INCOMPLETE_RATIO,
+        )
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", choices=CLUSTERS, help="default: all")
+    parser.add_argument("--baseline", help=f"directory or git revision to compare with; floors need {_FLOOR_BASELINE}")
+    parser.add_argument("--rounds", type=int, default=3, help="times to measure the loop")
+    parser.add_argument("--seed", type=int, default=1, help="of the busy clusters")
+    parser.add_argument(
+        "--all", action="store_true", help="also visit pages, use the admin and the Kubernetes API, and lose a zone"
+    )
+    options, results = parser.parse_args(), {}
+    for name in options.names or CLUSTERS:
+        results[name] = _measure_cluster(name, options, parser)
+        _print_costs(name, results[name])
+    ratios = list(_list_ratios(results, options.baseline))
+    print()
+    for title, ratio, limit in ratios:
+        print(f"{title:36}{ratio:6.2f}  floor {limit}{' MISSED' * (ratio > limit)}")
+    return int(any(ratio > limit for _, ratio, limit in ratios))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
