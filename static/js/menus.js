@@ -1,5 +1,6 @@
 // @ts-check
 // Closes menus and dialogs: by Escape, by a click elsewhere, and when the focus leaves a menu.
+import './pop-up.js';
 
 /** @param {EventTarget | null} target @returns {HTMLDetailsElement | null} */
 const findMenu = (target) => /** @type {Element} */ (target).closest('details.menu');

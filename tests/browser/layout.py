@@ -20,12 +20,14 @@ WINDOWS = (
     {"width": 1920, "height": 950},
 )
 SAMPLED_WINDOWS = WINDOWS if IS_FULL else (LAPTOP,)
+POP_UP_WINDOWS = ({"width": 360, "height": 640}, {"width": 900, "height": 650}, LAPTOP)
 # Each is a kind and a selector. The status line has a fixed height, and drops what does not fit.
 KNOWN_FAULTS = [["sentence cut off", ".status-clauses"]]
 
 _MODULE = Path(__file__).with_name("unreadable-text.js").read_text().replace("export function", "function")
 FIND_UNREADABLE_TEXT = f"(known) => {{\n{_MODULE}\nreturn findUnreadableText(known); }}"
 FIND_CUT_NAMES = Path(__file__).with_name("cut-names.js").read_text().partition("export ")[2]
+FIND_UNREACHABLE_CONTROLS = Path(__file__).with_name("unreachable-controls.js").read_text().partition("export ")[2]
 _FIND_LOADING = """() => [...document.querySelectorAll('[aria-busy=true]')]
   .filter((part) => part.checkVisibility()).map((part) => `still loading: ${part.localName}`)"""
 _POLL_MS = 100  # leaves the processor to the server, which a page may be waiting for
@@ -45,6 +47,28 @@ def find_layout_faults(page: Page, windows: Sequence[dict[str, int]] = SAMPLED_W
             break
     page.set_viewport_size(original)
     return found + settle(page)
+
+
+def find_pop_up_faults(page: Page, within: str = "body") -> list[str]:
+    """Click each pop-up open in a phone's, a tablet's and a laptop's window, and return what cannot be clicked in it.
+
+    `within` selects the part of the page that has them. The page gets its size back.
+    """
+    original = page.viewport_size
+    found = []
+    for window in POP_UP_WINDOWS:
+        page.set_viewport_size(window)
+        found += settle(page)
+        openers = page.locator(within).locator("summary:has(+ pop-up):visible").all()
+        assert openers, f"{within} has no pop-up at {window['width']} px"
+        for opener in openers:
+            opener.click()
+            faults = opener.locator("+ pop-up").evaluate(FIND_UNREACHABLE_CONTROLS)
+            name = opener.get_attribute("aria-label") or opener.text_content()
+            found += [f"{window['width']} px, {name}: {fault}" for fault in faults]
+            page.keyboard.press("Escape")
+    page.set_viewport_size(original)
+    return found
 
 
 def _find_lasting_faults(page: Page) -> list[str]:

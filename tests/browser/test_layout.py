@@ -5,7 +5,15 @@ from playwright.sync_api import expect
 
 from scheduler.services.loading.imports import DEMOS
 from tests.browser.conftest import elsewhere
-from tests.browser.layout import FIND_UNREADABLE_TEXT, WINDOWS, find_layout_faults
+from tests.browser.layout import (
+    FIND_UNREACHABLE_CONTROLS,
+    FIND_UNREADABLE_TEXT,
+    POP_UP_WINDOWS,
+    WINDOWS,
+    find_layout_faults,
+    find_pop_up_faults,
+)
+from tests.browser.pages import press_and_wait
 
 STYLE = """<!doctype html><style>
   body { font: 14px/20px monospace; }
@@ -28,7 +36,7 @@ CASES = {
     f'<div><details><summary class="clip line dots">{SENTENCE}</summary></details></div>': [],
     f'<div class="clip"><div class="line" style="overflow: auto">{SENTENCE}</div></div>': [],
     '<div>web<b class="over opaque" style="position: fixed">bar</b></div>': [],
-    '<div>web<b class="over opaque" style="z-index: 1; box-shadow: 0 0 4px">menu</b></div>': [],
+    '<div>web<b class="over opaque" style="z-index: 1; box-shadow: 0 0 4px">menu</b></div>': ["covered"],
     '<div>web<b class="over clip" style="width: 1px">for screen readers</b></div>': [],
 }
 
@@ -48,3 +56,26 @@ def test_the_queues_of_the_tour_are_readable_in_every_window(visit):
     page = visit(reduced_motion="reduce").open("/c/tour/queue/")
     expect(page.locator(".qd-heap .qd-pod").nth(2)).to_be_visible()
     assert find_layout_faults(page, WINDOWS) == []
+
+
+def test_every_pop_up_lies_inside_the_window_with_its_controls_under_the_pointer(visit, writer):
+    elsewhere(DEMOS["tour"])
+    visitor = visit(reduced_motion="reduce").log_in()
+    page = visitor.open("/c/tour/")
+    press_and_wait(page, "s")
+    found = find_pop_up_faults(page)
+    for address, part in {
+        "/c/tour/?select=node:node-a1": "selection-dock",
+        "/c/tour/?select=pod:shop/checkout": "selection-dock",
+        "/c/tour/nodes/node-a1/": "main",
+        "/c/tour/pods/shop/checkout/": "main",
+        "/admin/": "#header",
+    }.items():
+        expect(visitor.open(address).locator(f"{part} pop-up").first).to_be_attached()
+        found += [f"{address}: {fault}" for fault in find_pop_up_faults(page, part)]
+    visitor.open("/admin/scheduler/pod/add/?cluster=tour")
+    for window in POP_UP_WINDOWS:
+        page.set_viewport_size(window)
+        page.locator("[data-suggests$=key]:visible").last.fill("")
+        found += page.get_by_role("listbox").evaluate(FIND_UNREACHABLE_CONTROLS)
+    assert found == []

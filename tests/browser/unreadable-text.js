@@ -35,11 +35,9 @@ const getBox = cacheResults((element) => element.getBoundingClientRect());
 
 /** @type {(element: Element) => Element | null} the bar, dialog or menu in which an element floats above the page */
 const findLayer = cacheResults((element) => {
-  const { position, boxShadow, zIndex } = getStyle(element);
+  const { position } = getStyle(element);
   if (position === 'fixed' || position === 'sticky') return element;
   if (element.matches(':popover-open, dialog')) return element;
-  const isMenu = position === 'absolute' && zIndex !== 'auto' && boxShadow !== 'none';
-  if (isMenu) return element;
   return element.parentElement && findLayer(element.parentElement);
 });
 

@@ -1,6 +1,7 @@
 // @ts-check
 // Turns the fields with `data-suggests` into comboboxes. Any other text can still be typed.
 import { h, setProps } from '../dom.js';
+import '../pop-up.js';
 import { listCompletions } from './completion.js';
 
 /** @typedef {Record<string, import('./completion.js').Suggestion[]>} Suggestions */
@@ -11,7 +12,8 @@ import { listCompletions } from './completion.js';
  * @returns {() => void} a function to call when the suggestions have changed
  */
 export function startComboboxes(form, getSuggestions) {
-  const list = h('div', {
+  const list = h('pop-up', {
+    popover: 'manual',
     class: 'label-options',
     id: 'label-options',
     role: 'listbox',
@@ -62,9 +64,7 @@ export function startComboboxes(form, getSuggestions) {
       ),
     );
     (row ?? target.parentElement)?.append(list);
-    list.style.top = `${target.offsetTop + target.offsetHeight}px`;
     target.setAttribute('aria-controls', list.id);
-    list.scrollIntoView({ block: 'nearest' });
   }
 
   /** @param {number} index */

@@ -1,5 +1,6 @@
 // What every page of the admin site has: the theme's button, and a menu that closes again.
 import { startTheme } from '../theme.js';
+import { startMenus } from '../menus.js';
 import { startMessages } from '../messages.js';
 import './double-submit.js';
 import './forecasts.js';
@@ -7,15 +8,7 @@ import './status-line.js';
 
 startTheme();
 startMessages();
-const menu = document.querySelector('.head-menu');
-const close = (event) => {
-  const outside = event.key === 'Escape' || (event.type === 'click' && !menu?.contains(event.target));
-  if (!menu?.open || !outside) return;
-  if (menu.contains(document.activeElement)) menu.querySelector('summary').focus();
-  menu.open = false;
-};
-document.addEventListener('click', close);
-document.addEventListener('keydown', close);
+startMenus();
 
 // On a phone the filters would push the list out of sight: they open by a touch.
 if (matchMedia('(max-width: 1150px)').matches) {

@@ -64,7 +64,8 @@ class RunControls extends HTMLElement {
       { class: 'button', 'aria-label': 'Speed and more', title: 'Speed and more' },
       icon('down'),
     );
-    this.menu.replaceChildren(summary, h('div', { class: 'menu-list' }, this.toEnd, h('hr'), this.speeds));
+    const list = h('pop-up', { class: 'menu-list', popover: 'manual' }, this.toEnd, h('hr'), this.speeds);
+    this.menu.replaceChildren(summary, list);
     this.replaceChildren(
       h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons, this.menu),
       this.phaseLabel,
