@@ -118,7 +118,8 @@ def _roll_out(
         sets = _replica_sets(state, key)
     sizes = _plan_sizes(state, key, workload, sets, name)
     for other, size in sizes.items():
-        if other != name or not is_new:  # a real ReplicaSet is created with its first size
+        is_created = is_new and other == name  # a real ReplicaSet is created with its first size
+        if size != sets[other].spec.replicas and not is_created:
             check_patch(state, ("ReplicaSet", key[1], other), {"spec": {"replicas": size}})
     _scale(state, sets, sizes, replicas, replicas + resolve_rollout_limits(strategy, replicas).surge)
     return name, sets
