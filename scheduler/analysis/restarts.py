@@ -17,10 +17,10 @@ from scheduler.engine.cluster.affinity_terms import get_valid_terms
 from scheduler.engine.cluster.incremental import select_in_order
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.controllers.daemons import eligible_nodes
+from scheduler.engine.controllers.daemons import eligible_nodes, select_eligible_nodes
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import Node, ObjectKey, PersistentVolumeClaim, Pod, PodSpec, Workload
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, PersistentVolumeClaim, Pod, PodSpec, Workload
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
 from scheduler.engine.objects.pods import is_active, is_daemon, is_static
 from scheduler.engine.objects.uniteddeployment import get_subset_name
@@ -171,7 +171,7 @@ class _Change:
         for key, template in self._list_idle_templates() if self.nodes else ():
             try:
                 was_matched = eligible_nodes(template, [old for old, _ in self.nodes])
-                is_stranded = was_matched and not eligible_nodes(template, list_nodes(self.after))
+                is_stranded = was_matched and not select_eligible_nodes(self.after, template)
             except Invalid:
                 continue
             if is_stranded:
@@ -179,11 +179,8 @@ class _Change:
 
     def _list_idle_templates(self) -> Iterator[tuple[ObjectKey, Manifest]]:
         for kind in MANAGED:
-            for workload in self.after.objects(kind):
-                if not isinstance(workload, AnyWorkload) or controller_of(workload):
-                    continue
-                if workload.replicas == 0 or (isinstance(workload, Workload) and workload.spec.suspend):
-                    yield get_key(kind, workload), workload.pod_template
+            for workload in self.after.cluster.select(kind, _is_idle):
+                yield get_key(kind, workload), cast(AnyWorkload, workload).pod_template
         for cron_job in self.after.objects("CronJob"):
             template = getattr(cron_job, "spec", None)
             for field in ("jobTemplate", "spec", "template"):
@@ -204,7 +201,7 @@ class _Change:
                 for pod in cast(list[Pod], self.after.list_namespace("Pod", key[1]))
                 if controller_of(pod) == key and pod.node_name and not is_daemon(pod)
             ]
-        if self._changed_labels or self._departed:
+        if self._changed_topologies or self._departed:
             pods += self._list_dependent_pods()
         groups = defaultdict[ObjectKey, dict[str, Pod]](dict)
         for pod in pods:
@@ -214,10 +211,14 @@ class _Change:
         return {key: list(group.values()) for key, group in groups.items()}
 
     @cached_property
+    def _changed_topologies(self) -> set[str]:
+        """`_changed_labels`, and all label keys of the nodes whose taints or cordon have changed."""
+        return self._changed_labels.union(*(new.labels for old, new in self.nodes if old.spec != new.spec))
+
+    @cached_property
     def _changed_labels(self) -> set[str]:
         """The label keys whose topology domains may differ: those of changed labels, and of new domains."""
         keys = {key for old, new in self.nodes for key, _ in old.labels.items() ^ new.labels.items()}
-        keys.update(key for old, new in self.nodes if old.spec != new.spec for key in new.labels)
         added = (
             self.after.cluster.get(*key) for key in self.keys if key[0] == "Node" and not self.before.cluster.get(*key)
         )
@@ -241,7 +242,9 @@ class _Change:
         """Return the running pods with a hard rule about a changed topology, or about a pod that has left."""
         pods, dependent = self.after.pods, dict[str, None]()
         for rules, keys in self.after.cluster.group_keys("Pod", _read_hard_rules).items():
-            if not self._changed_labels.isdisjoint((*rules.spread_keys, *(rules.term_keys if self.nodes else ()))):
+            # A pod that only avoids others can return to its own node, whatever the taints of the rest.
+            changed = self._changed_topologies if rules.spread_keys or rules.needs_pods else self._changed_labels
+            if not changed.isdisjoint((*rules.spread_keys, *(rules.term_keys if self.nodes else ()))):
                 dependent |= dict.fromkeys(keys)
             elif rules.needs_pods and self._departed:
                 dependent |= dict.fromkeys(key for key in keys if self._has_lost_partner(pods[key]))
@@ -253,6 +256,13 @@ class _Change:
             for term in get_valid_terms(PodInfo(pod)).required
             for other in self._departed
         )
+
+
+def _is_idle(workload: KubernetesObject) -> bool:
+    """Return whether it is a top-level workload that has no replicas or is suspended."""
+    if not isinstance(workload, AnyWorkload) or controller_of(workload):
+        return False
+    return workload.replicas == 0 or (isinstance(workload, Workload) and bool(workload.spec.suspend))
 
 
 def _is_deleted(state: Simulation, key: ObjectKey) -> bool:
