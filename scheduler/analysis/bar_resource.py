@@ -4,7 +4,13 @@ from collections import Counter, defaultdict
 
 import numpy as np
 
-from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod, list_pending_pods, summarize_workloads
+from scheduler.analysis.workloads import (
+    WorkloadSummary,
+    build_sample_pod,
+    list_pending_pods,
+    list_troubled,
+    summarize_workloads,
+)
 from scheduler.engine.cluster.pod_info import PodInfo, PodShape
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.objects import Pod
@@ -53,7 +59,7 @@ def _estimate_lacking(pods_by_amount: Counter[int], free: list[int]) -> float:
 def count_waiting(state: SimulationState) -> Counter[PodShape]:
     """Count the pods that wait for a node or are yet to be created, by their template."""
     shapes = Counter(PodInfo(pod).shape for pod in list_pending_pods(state))
-    for summary in summarize_workloads(state).values():
+    for summary in list_troubled(summarize_workloads(state).values()):
         if summary.missing > summary.suspended and (sample := _find_sample(state, summary)):
             shapes[PodInfo(sample).shape] += min(summary.missing, MAX_PODS)
     return shapes

@@ -2,9 +2,10 @@
 
 import itertools
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
+from operator import attrgetter
 from typing import Any, Literal, NamedTuple, Self, cast
 
 import msgspec
@@ -48,7 +49,14 @@ from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.dispatch import find_denial
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.families import WORKLOAD_KINDS as WORKLOAD_KINDS
-from scheduler.engine.state.families import Family, find_pod_owners, find_starting_owners, get_families
+from scheduler.engine.state.families import (
+    Families,
+    Family,
+    Memory,
+    find_pod_owners,
+    find_starting_owners,
+    get_families,
+)
 from scheduler.engine.state.listing import is_from_server
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owner_chains import find_object as find_object
@@ -60,6 +68,7 @@ from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 from scheduler.engine.workloads.daemon_template import get_target_node, pod_template
+from scheduler.engine.workloads.deployment_conditions import is_past_deadline
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
 from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
@@ -70,7 +79,7 @@ _NO_KEY = ("", "", "")
 
 
 @dataclass
-class WorkloadSummary:
+class WorkloadSummary(Memory):
     """The pods and replica counts of `key`, which is a top-level owner or one of the controllers below it.
 
     `owner`: the top-level owner, by which users know the workload. It defaults to `key`.
@@ -108,8 +117,17 @@ class WorkloadSummary:
     frozen: int = 0  # the replicas that the subsets keep while their UnitedDeployment's controller fails
 
     def __post_init__(self) -> None:
+        Memory.__init__(self)
         if self.owner == _NO_KEY:
             self.owner = self.key
+
+    @cached_property
+    def is_trouble_free(self) -> bool:
+        """Whether it has all the pods that it wants, each of them ready on a working node, and no overdue rollout."""
+        has_trouble = self.is_stuck or self.unready or self.stranded or self.lacking or self.failed or self.omitted
+        if has_trouble or self.missing or self.pending or self.health is not Health.WHOLE:
+            return False
+        return not any(is_past_deadline(status_of(member)) for member in self.members.values())
 
     @property
     def has_status(self) -> bool:
@@ -243,9 +261,14 @@ def is_workload(owner: ObjectKey) -> bool:
     return owner[0] not in ("Pod", "Node")
 
 
+def list_troubled(summaries: Iterable[WorkloadSummary]) -> list[WorkloadSummary]:
+    """Return the summaries that are not `is_trouble_free`. The others cost almost nothing."""
+    return list(itertools.filterfalse(attrgetter("is_trouble_free"), summaries))
+
+
 def list_short_workloads(summaries: Iterable[WorkloadSummary]) -> list[ObjectKey]:
     """Return the top-level owners that lack a ready replica, by name."""
-    keys = (summary.key for summary in summaries if is_workload(summary.key) and summary.health.is_short)
+    keys = (one.key for one in list_troubled(summaries) if is_workload(one.key) and one.health.is_short)
     return sorted(keys, key=lambda key: (key[1:], key[0]))
 
 
@@ -259,12 +282,29 @@ def summarize_workloads(state: SimulationState, namespace: str = "") -> dict[Obj
 
     Do not modify the summaries, which related states share.
     """
-    families: Iterable[Family] = get_families(state).by_owner.values()
-    if namespace:
-        related = (family for family in families if family.key[1] in ("", namespace))
-        families = [family if family.key[1] else _select_namespace(family, namespace) for family in related]
+    if not namespace:
+        return _recall_summaries(state, _summarize_owners)
+    related = (family for family in get_families(state).by_owner.values() if family.key[1] in ("", namespace))
+    return _summarize_owners(state, [one if one.key[1] else _select_namespace(one, namespace) for one in related])
+
+
+def _summarize_owners(state: SimulationState, families: Iterable[Family]) -> dict[ObjectKey, WorkloadSummary]:
     summaries = (counts.total for counts in _recall_counts(state, families))
     return {summary.key: summary for summary in summaries if summary.members or summary.pods or summary.desired}
+
+
+def _recall_summaries(
+    state: SimulationState, summarize: Callable[[SimulationState, Iterable[Family]], dict[ObjectKey, WorkloadSummary]]
+) -> dict[ObjectKey, WorkloadSummary]:
+    """Return the result of `summarize` for all families. It is kept while no object or timer that it reads changes."""
+
+    def summarize_all(families: Families) -> dict[ObjectKey, WorkloadSummary]:
+        return summarize(state, families.by_owner.values())
+
+    if len(state.work.readying) or state.work.failures:
+        return summarize_all(get_families(state))
+    inputs = state.settings, state.ignored_workloads, bool(state.unmarked_pods)
+    return get_families(state).recall(summarize_all, inputs, summarize).copy()
 
 
 def _select_namespace(family: Family, namespace: str) -> Family:
@@ -395,8 +435,12 @@ def count_all_replicas(state: SimulationState) -> dict[ObjectKey, WorkloadSummar
     An operator's workloads stay apart, so that spare replicas of one cannot hide the loss of another.
     Do not modify the summaries, which related states share.
     """
+    return _recall_summaries(state, _summarize_controllers)
+
+
+def _summarize_controllers(state: SimulationState, families: Iterable[Family]) -> dict[ObjectKey, WorkloadSummary]:
     by_first: defaultdict[str, dict[str, WorkloadSummary]] = defaultdict(dict)
-    for counts in _recall_counts(state, get_families(state).by_owner.values()):
+    for counts in _recall_counts(state, families):
         for kind, key, summary in counts.parts:
             by_first[kind][key] = summary
     firsts = ((by_first[kind], state.cluster.objects[kind]) for kind in (*MANAGED, "Pod") if kind in by_first)

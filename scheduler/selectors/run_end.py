@@ -1,6 +1,6 @@
 """Says how things stand when a run has nothing left to step."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
@@ -21,6 +21,7 @@ from scheduler.analysis.workloads import (
     WorkloadSummary,
     list_pending_pods,
     list_short_workloads,
+    list_troubled,
     summarize_workloads,
 )
 from scheduler.engine.formatting import count, format_name, join_sentences, list_objects
@@ -106,12 +107,13 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     cause. Finding the causes may take dry runs.
     """
     ending, summaries = failures.get_ending(state), discount_gangs(state, summarize_workloads(state))
-    pods = [pod for pod in state.pods.values() if not pod.is_finished]
-    short = tuple(list_short_workloads(summaries.values()))
+    troubled, by_node = list_troubled(summaries.values()), state.cluster.group_keys("Pod", _locate_unfinished)
+    short = tuple(list_short_workloads(troubled))
     lacked = {pod.key for key in short for pod in summaries[key].pending}  # the first pod is the one explained
     pending = sorted(list_pending_pods(state), key=lambda pod: (pod.key not in lacked, pod.key))
-    working = {node.name for node in state.objects("Node")} - list_lost_nodes(state)
-    stranded = [] if omits_nodes(state) else [pod for pod in pods if pod.node_name and pod.node_name not in working]
+    working = state.cluster.objects.get("Node", {}).keys() - list_lost_nodes(state)
+    failing = () if omits_nodes(state) else by_node.keys() - working - {""}
+    stranded = [state.pods[key] for name in failing for key in by_node[name]]
     with reading_lives(cluster, state.seq) as lives:
         seq = min(state.seq, lives.seq)
         outcome, outdated = describe_outcome(lives, seq, summaries), list_unfinished_rollouts(lives, seq)
@@ -126,7 +128,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         pending=tuple(get_key("Pod", pod) for pod in pending),
         stranded=tuple(sorted(get_key("Pod", pod) for pod in stranded)),
         short=short,
-        unready=tuple(sorted(key for key, summary in summaries.items() if summary.unready)),
+        unready=tuple(sorted(summary.key for summary in troubled if summary.unready)),
         outdated=tuple(outdated),
         evicted=tuple(sorted(find_looping_owners(state))),
         refused=_list_refused_objects(cluster, state),
@@ -138,7 +140,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         awaiting=tuple(sorted(get_key("Pod", pod) for pod in unanswered)),
         awaited=name_schedulers(unanswered),
         has_answered={name for _, name in state.tally.attempts}.issuperset(map(get_scheduler_name, unanswered)),
-        is_short_otherwise=any(list_short_workloads(summary for summary in summaries.values() if not summary.pending)),
+        is_short_otherwise=any(list_short_workloads(summary for summary in troubled if not summary.pending)),
     )
     if end.is_out_of_time:
         return end._replace(remarks=end.standing, cause=describe_waiting(state, pending) if pending else "")
@@ -152,14 +154,14 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         why_short=explain_only(end.short, explain_shortage),
         why_unready=explain_only(end.unready, explain_unreadiness),
         why_outdated=explain_only(end.outdated, explain_old_pods) or held,
-        overdue=tuple(sorted(key for key, summary in summaries.items() if list_stalled_rollouts(summary))),
+        overdue=tuple(sorted(summary.key for summary in troubled if list_stalled_rollouts(summary))),
     )
     if pending:
         has_others = end.losses.unreplaced or end.drains or end.overdue or end.is_short_otherwise or end.short[1:]
         cause = describe_waiting(state, pending, is_labelled=bool(has_others))
     else:
         cause = _explain_shortages(state, [summaries[key] for key in end.short])
-    gang = explain_gang(state, pods)
+    gang = explain_gang(state, state.pods.values())
     end = end._replace(cause=join_sentences(cause, gang))
     causes = {end.outdated: end.why_outdated, end.short: end.why_short}
     remarks = join_sentences(
@@ -167,12 +169,17 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         *(f"`{format_name(keys[0])}`: {text}." for keys, text in causes.items() if text),
         _list_objects("Still Pending", end.pending),
         _list_objects("Short of pods", end.short),
-        describe_absent_nodes(state, pods),
+        describe_absent_nodes(state, stranded),
         _list_objects("Refused, and so not created", end.refused),
-        _describe_empty_nodes(state, pods),
+        _describe_empty_nodes(state, by_node),
         end.standing,
     )
-    return end._replace(standing=join_sentences(_count_placed_pods(state, pods), remarks), remarks=remarks)
+    return end._replace(standing=join_sentences(_count_placed_pods(state, by_node), remarks), remarks=remarks)
+
+
+def _locate_unfinished(pod: Pod) -> str | None:
+    """Return the pod's node, "" if it has none, or None if the pod has finished."""
+    return None if pod.is_finished else pod.node_name
 
 
 def _explain_shortages(state: Simulation, short: list[WorkloadSummary]) -> str:
@@ -193,22 +200,23 @@ def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:
     return f"{label}: {list_objects(keys)}." if keys else ""
 
 
-def _count_placed_pods(state: Simulation, pods: list[Pod]) -> str:
-    """Return a sentence on how many of the unfinished `pods` are on a node, or that there are no nodes or pods."""
-    nodes = {node.name for node in state.objects("Node")}
+def _count_placed_pods(state: Simulation, by_node: Mapping[str, Sequence[str]]) -> str:
+    """Return a sentence on how many of the unfinished pods are on a node, or that there are no nodes or pods."""
+    nodes = state.cluster.objects.get("Node", {})
     if omission := describe_omitted_basics(state):
         return omission
     if not nodes:
         return "The cluster has no nodes."
-    if not pods:
+    if not by_node:
         return "Every pod has finished." if state.pods else "The cluster has no pods."
-    return f"{count(sum(pod.node_name in nodes for pod in pods), 'pod is on a node', 'pods are on nodes')}."
+    placed = sum(len(keys) for name, keys in by_node.items() if name in nodes)
+    return f"{count(placed, 'pod is on a node', 'pods are on nodes')}."
 
 
-def _describe_empty_nodes(state: Simulation, pods: list[Pod]) -> str:
+def _describe_empty_nodes(state: Simulation, by_node: Mapping[str, Sequence[str]]) -> str:
     """Return sentences that count the autoscalers' nodes with only DaemonSet or static pods, which Run keeps, or ""."""
-    occupied = {pod.node_name for pod in pods if not is_node_bound(pod)}
-    empty = RemovalRules(state).owners.keys() - occupied
+    owned, pods = RemovalRules(state).owners, state.pods
+    empty = [name for name in owned if all(is_node_bound(pods[key]) for key in by_node.get(name, ()))]
     if not empty:
         return ""
     staying = count(len(empty), "empty node stays", "empty nodes stay")

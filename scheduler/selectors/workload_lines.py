@@ -174,6 +174,8 @@ def _compare_summaries(
     owner: ObjectKey, before: WorkloadSummary | None, after: WorkloadSummary | None
 ) -> tuple[WorkloadLine, list[Pod]]:
     """Return the owner's line as it is during a run, and the pods that have left their nodes since `before`."""
+    if before is after and after and after.is_trouble_free:
+        return after.recall(_create_unchanged_line), []
     is_lacking = _is_lacking(after)
     place = Place.WAITING if is_lacking else Place.UNCHANGED
     if before is after:
@@ -198,6 +200,10 @@ def _compare_summaries(
         is_incidental=any(summary.is_node_bound for summary in (before, after) if summary),
     )
     return line, left
+
+
+def _create_unchanged_line(summary: WorkloadSummary) -> WorkloadLine:
+    return WorkloadLine(summary.key, summary, summary, Place.UNCHANGED)
 
 
 def _is_lacking(summary: WorkloadSummary | None) -> bool:
@@ -370,6 +376,8 @@ def _compare_ends(
 
     It compares only counts, because the two runs name their pods differently.
     """
+    if row is None and before is after and after and after.is_trouble_free:
+        return after.recall(_create_unchanged_line)
     is_lacking = _is_lacking(after)
     if row is None:
         return WorkloadLine(

@@ -16,7 +16,7 @@ from scheduler.analysis.dry_run import SettlingRun
 from scheduler.analysis.lives.readiness import Readiness
 from scheduler.analysis.settling import Failures, follows_change
 from scheduler.analysis.stepping import ControllerStarter, LoadFacts
-from scheduler.analysis.workloads import WorkloadSummary, find_pod_controller, find_top_owner
+from scheduler.analysis.workloads import WorkloadSummary, find_pod_controller, find_top_owner, list_troubled
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, to_rfc3339
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -265,7 +265,7 @@ class Run(SettlingRun):
         """Stop the run if these workloads lack more pods than it could schedule, before any is created."""
         demand = {
             summary.key: summary.missing
-            for summary in workloads
+            for summary in list_troubled(workloads)
             if summary.has_template and summary.key not in self.after.ignored_workloads
         }
         total = sum(demand.values())

@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from scheduler.analysis.node_bricks import PictureNode, recall_labels
@@ -85,6 +86,12 @@ def list_confined_workloads(state: SimulationState, node_names: Collection[str])
     return _sort_by_size(state, [family for family, nodes in places.items() if nodes and nodes <= names])
 
 
+@lru_cache(maxsize=8)
+def _identify_layout(zones: tuple[tuple[str, str], ...]) -> object:
+    """Return a token for these nodes and their zones, which is quicker to compare. A cordon does not change it."""
+    return object()
+
+
 def index_confined_workloads(state: SimulationState, nodes: Sequence[PictureNode]) -> dict[str, WorkloadIndex]:
     """Return, for each zone, the largest workloads that run only there, without DaemonSets.
 
@@ -101,9 +108,9 @@ def index_confined_workloads(state: SimulationState, nodes: Sequence[PictureNode
         used = {zone_of[name] for name in measure_family(state, family).nodes if name in zone_of}
         return used.pop() if len(used) == 1 else ""
 
-    confined, version = defaultdict[str, list[Family]](list), state.cluster.get_version("Node")
+    confined, layout = defaultdict[str, list[Family]](list), _identify_layout(tuple(zone_of.items()))
     for family in _list_movable(state):
-        if zone := family.recall(find_only_zone, version, "only zone"):
+        if zone := family.recall(find_only_zone, layout, "only zone"):
             confined[zone].append(family)
     if not confined:
         return {}

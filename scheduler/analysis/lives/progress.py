@@ -7,7 +7,7 @@ from typing import NamedTuple
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, UNSTARTED, Family
 from scheduler.analysis.reported import list_stalled_rollouts
-from scheduler.analysis.workloads import WorkloadSummary
+from scheduler.analysis.workloads import WorkloadSummary, list_troubled
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.formatting import count, format_name, join_sentences, list_objects, list_some
 from scheduler.engine.objects import ObjectKey
@@ -59,9 +59,9 @@ def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, Workl
     last = lives.last_changed.get(seq)
     summary = summaries.get(last.owner) if last else None
     stopped = [key for key in list_unfinished_rollouts(lives, seq) if not last or key != last.owner]
-    others = (other for other in summaries.values() if other is not summary)
-    unready = sorted((other.key for other in others if other.unready), key=format_name)
-    overdue = sorted(key for key, other in summaries.items() if list_stalled_rollouts(other))
+    troubled = list_troubled(summaries.values())
+    unready = sorted((other.key for other in troubled if other.unready and other is not summary), key=format_name)
+    overdue = sorted(other.key for other in troubled if list_stalled_rollouts(other))
     return join_sentences(
         _describe_end(last, seq, summary) if last and summary and summary.desired else "",
         f"Past the progress deadline: {list_objects(overdue)}." if overdue else "",

@@ -4,7 +4,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Seq
 from functools import partial
 from itertools import chain
 from operator import attrgetter
-from typing import Any, NamedTuple, cast
+from typing import Any, Self, cast
 
 from scheduler.engine.cluster.incremental import Difference, select_in_order
 from scheduler.engine.cluster.state import object_key
@@ -28,23 +28,15 @@ WORKLOAD_KINDS = select_kinds(lambda kind: kind.is_simulated or (kind.is_workloa
 """The kinds whose pods Podium can create. A CronJob has no controller here, but its Job does."""
 
 
-class Family:
-    """The workloads (`members`) and all the `pods` of the top-level owner `key`, in the state's order.
+class Memory:
+    """Keeps what has been computed from something that never changes."""
 
-    It is replaced when any object changes that is in one of its chains of owners, or that one of those controls.
-    """
+    __slots__ = ("_answers",)
 
-    __slots__ = ("_answers", "is_node_bound", "key", "links", "members", "pods")
-
-    def __init__(self, key: ObjectKey) -> None:
-        self.key = key
-        self.members: dict[ObjectKey, KubernetesObject] = {}
-        self.pods: list[Pod] = []
-        self.links: tuple[ObjectKey, ...] = ()
-        self.is_node_bound = False  # whether it may have DaemonSet pods or static ones
+    def __init__(self) -> None:
         self._answers: dict[Hashable, tuple[object, Any]] = {}
 
-    def recall[T](self, compute: Callable[[Family], T], inputs: object = None, name: Hashable = None) -> T:
+    def recall[T](self, compute: Callable[[Self], T], inputs: object = None, name: Hashable = None) -> T:
         """Return `compute(self)`, or its last result if `inputs`, which is all else that it reads, were equal then.
 
         Results are kept under `name`, or else under the function itself.
@@ -56,25 +48,49 @@ class Family:
         return cast("T", answer[1])
 
 
-class _Families(NamedTuple):
-    """A state's families by top-level owner and by workload.
+class Family(Memory):
+    """The workloads (`members`) and all the `pods` of the top-level owner `key`, in the state's order.
+
+    It is replaced when any object changes that is in one of its chains of owners, or that one of those controls.
+    """
+
+    __slots__ = ("is_node_bound", "key", "links", "members", "pods")
+
+    def __init__(self, key: ObjectKey) -> None:
+        super().__init__()
+        self.key = key
+        self.members: dict[ObjectKey, KubernetesObject] = {}
+        self.pods: list[Pod] = []
+        self.links: tuple[ObjectKey, ...] = ()
+        self.is_node_bound = False  # whether it may have DaemonSet pods or static ones
+
+
+class Families(Memory):
+    """A state's families by top-level owner and by workload. It is replaced when any object changes.
 
     Those with workloads are in the order of their first one, and the others follow by their first active pod.
     """
 
-    by_owner: Mapping[ObjectKey, Family] = {}
-    by_member: Mapping[ObjectKey, Family] = {}
-    objects: Mapping[str, Mapping[str, KubernetesObject]] = {}
+    __slots__ = ("by_member", "by_owner", "objects")
+
+    def __init__(
+        self,
+        by_owner: Mapping[ObjectKey, Family],
+        by_member: Mapping[ObjectKey, Family],
+        objects: Mapping[str, Mapping[str, KubernetesObject]],
+    ) -> None:
+        super().__init__()
+        self.by_owner, self.by_member, self.objects = by_owner, by_member, objects
 
     def get_object(self, key: ObjectKey) -> KubernetesObject | None:
         """Return an object as it was when the families were found."""
         return self.objects.get(key[0], {}).get(object_key(*key))
 
 
-def get_families(state: SimulationState) -> _Families:
+def get_families(state: SimulationState) -> Families:
     """Return the state's families. Do not modify them."""
     cluster, update = state.cluster, partial(_update_families, state)
-    return cluster.derive(_Families, cluster.objects, _Families(), update, is_inherited=True)
+    return cluster.derive(Families, cluster.objects, Families({}, {}, {}), update, is_inherited=True)
 
 
 def find_pod_owners(state: SimulationState, pods: Iterable[Pod]) -> set[ObjectKey]:
@@ -88,22 +104,41 @@ def find_starting_owners(state: SimulationState) -> set[ObjectKey]:
     return find_pod_owners(state, filter(None, map(state.pod, state.work.readying)))
 
 
-def _update_families(state: SimulationState, earlier: _Families, differences: Mapping[str, Difference]) -> _Families:
+def _update_families(state: SimulationState, earlier: Families, differences: Mapping[str, Difference]) -> Families:
     touched = set(_iterate_touched(differences)) if earlier.by_owner else set()
     stale = {key: family for key, family in earlier.by_owner.items() if not touched.isdisjoint(family.links)}
     renewed = _regroup(state, stale.values(), differences)
+    objects = {kind: difference.new for kind, difference in differences.items()}
+    if not stale and not renewed:
+        return Families(earlier.by_owner, earlier.by_member, objects)
     if joined := (renewed.keys() & earlier.by_owner.keys()) - stale.keys():
         stale |= {key: earlier.by_owner[key] for key in joined}
         renewed = _regroup(state, stale.values(), differences)
+    members = {member: family for family in renewed.values() for member in family.members}
+    if _keeps_order(stale, renewed, differences):
+        return Families({**earlier.by_owner, **renewed}, {**earlier.by_member, **members}, objects)
     families, by_member = dict(earlier.by_owner), dict(earlier.by_member)
     for key, family in stale.items():
         del families[key]
         for member in family.members:
             del by_member[member]
     families |= renewed
-    by_member |= {member: family for family in renewed.values() for member in family.members}
-    objects = {kind: difference.new for kind, difference in differences.items()}
-    return _Families(_sort_families(state, families, by_member), by_member, objects)
+    by_member |= members
+    return Families(_sort_families(state, families, by_member), by_member, objects)
+
+
+def _keeps_order(
+    stale: Mapping[ObjectKey, Family], renewed: Mapping[ObjectKey, Family], differences: Mapping[str, Difference]
+) -> bool:
+    """Return whether each renewed family has the workloads that it had, and no workload has come, gone or moved."""
+    if stale.keys() != renewed.keys():
+        return False
+    if not all(
+        family.members and family.members.keys() == stale[key].members.keys() for key, family in renewed.items()
+    ):
+        return False
+    changes = (differences[kind] for kind in WORKLOAD_KINDS if kind in differences)
+    return all(change.old is change.new or list(change.old) == list(change.new) for change in changes)
 
 
 def _iterate_touched(differences: Mapping[str, Difference]) -> Iterator[ObjectKey]:
