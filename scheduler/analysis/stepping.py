@@ -7,7 +7,9 @@ from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.preparation import Preparation, PreparingAction, prepare_object
+from scheduler.analysis.quiet_families import list_quiet_owners, note_quiet_owners, survey_families
 from scheduler.analysis.settling import Ending, Failures
+from scheduler.analysis.visible_events import is_visible
 from scheduler.analysis.workloads import WorkloadSummary, is_controllable, summarize_workloads
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.controllers.deletions import has_incomplete_deletions
@@ -17,7 +19,6 @@ from scheduler.engine.controllers.resting import list_resting_workloads, note_re
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.events import (
     Event,
-    EventRecorded,
     ObjectAdded,
     ObjectDeleted,
     ObjectPatched,
@@ -25,24 +26,20 @@ from scheduler.engine.events import (
     PodMoved,
     Reconciled,
     ReconcilePlanned,
-    ScenarioStepPlayed,
-    read_final_phase,
-    read_termination,
 )
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, namespace_of
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import iterate_due
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.deadlines import passes_deadline
+from scheduler.engine.state.disruption import sync_all_budgets
 from scheduler.engine.state.draining import list_unblocked_drains
-from scheduler.engine.state.families import get_families
+from scheduler.engine.state.families import Family, get_families
 from scheduler.engine.state.listing import omits_nodes
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
-from scheduler.engine.workloads.in_place import is_in_place_patch
 
 _MAX_QUIET_EVENTS = 20_000
 _POD_COUNTS = ("replicas", "active", "currentNumberScheduled")
@@ -66,33 +63,16 @@ class SnapshotFacts(NamedTuple):
 
 
 class PreparedSnapshot(NamedTuple):
-    """The costly part of `SnapshotFacts`, and the workloads that earlier runs have found `resting` in the snapshot."""
+    """The costly part of `SnapshotFacts`, the snapshot's `resting` workloads and its `quiet` top-level owners."""
 
     changes: list[tuple[PreparingAction, ObjectKey, Manifest]]
     doubts: dict[ObjectKey, Caveat]
     resting: list[ObjectKey]
+    quiet: list[ObjectKey]
 
 
 LoadFacts = Callable[[Simulation], SnapshotFacts]
 """Returns the facts of the snapshot that the given state started from."""
-
-
-def is_visible(event: Event) -> bool:
-    """Return whether Step stops after this event. Statuses and the controllers' bookkeeping are no reason to."""
-    change = event.happening
-    if isinstance(change, PodMoved):
-        return change.source != change.target
-    if isinstance(change, ObjectPatched):
-        if change.object_kind == "Pod" and read_final_phase(change.patch):
-            return True
-        if passes_deadline(change):
-            return True
-        return "spec" in change.patch or is_in_place_patch(change.patch) or read_termination(change.patch) is not None
-    if isinstance(change, _OBJECT_EVENTS):
-        return change.object_kind != "ControllerRevision"
-    if isinstance(change, EventRecorded):
-        return change.type == "Warning"
-    return isinstance(change, ScenarioStepPlayed)
 
 
 def is_same_instant(previous_us: int, at_us: int, kind: str) -> bool:
@@ -127,7 +107,17 @@ def has_steps_left(state: Simulation, failures: Failures | None, load_facts: Loa
     """Return whether Run has anything to do, which may be to start the controllers. The state stays as it is."""
     if not (failures.get_ending(state) if failures else Ending(state)).is_reached(state):
         return True
-    return _may_need_controllers(state, load_facts) and bool(start_needed_controllers(fork(state), load_facts))
+    return needs_controllers(state, load_facts)
+
+
+def needs_controllers(state: Simulation, load_facts: LoadFacts) -> bool:
+    """Return whether the controllers are off, the scheduler has nothing to do, and one of them has."""
+    if state.settings.controllers or state.can_schedule:
+        return False
+    if has_incomplete_deletions(state) or _awaits_autoscaler(state, load_facts):
+        return True
+    has_workloads = any(state.cluster.objects.get(kind) for kind in MANAGED)
+    return bool(state.node_timers.drains.blocked or has_workloads) and _have_work(state, load_facts(state))
 
 
 def may_concern_controllers(events: Iterable[Event]) -> bool:
@@ -160,36 +150,35 @@ class ControllerStarter:
 
 
 def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[Event]:
-    """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
-    if not _may_need_controllers(state, load_facts):
+    """Switch the controllers on if the state `needs_controllers`, and return the events."""
+    if not needs_controllers(state, load_facts):
         return []
-    facts = load_facts(state)
-    held = _list_held(state, facts)
-    if _awaits_autoscaler(state, load_facts):
-        return _start_controllers(state, facts, held) + _wake_autoscalers(state)
-    if has_incomplete_deletions(state) or state.node_timers.down_seqs:  # a lost node changes statuses at once
-        return _start_controllers(state, facts, held)
+    return force_controllers(state, load_facts, wakes_autoscalers=_awaits_autoscaler(state, load_facts))
+
+
+def _have_work(state: Simulation, facts: SnapshotFacts) -> bool:
+    """Return whether the controllers would make a visible change if they started."""
+    if state.node_timers.down_seqs:  # a lost node changes statuses at once
+        return True
     if state.node_timers.drains.blocked and len(state.node_timers.stops):  # or the drain would seem stuck afterwards
-        return _start_controllers(state, facts, held)
-    trial = fork(state)
-    _start_controllers(trial, facts, [*held, *_list_unplaceable(state)])
+        return True
+    trial, survey = fork(state), survey_families(state)
+    if survey:
+        busy, members = _list_members(survey.visible), get_families(state).by_member
+        facts = facts._replace(
+            changes=[change for change in facts.changes if change[1] in busy or change[1] not in members]
+        )
+    held = [*_list_held(state, facts, survey and survey.visible), *_list_unplaceable(state)]
+    _switch_on(trial, facts, held, list(busy) if survey else None)
     if list_unblocked_drains(trial):
-        return _start_controllers(state, facts, held)
+        return True
     last_seq = trial.seq + _MAX_QUIET_EVENTS + 10 * len(trial.work.reconciles)
     ending = Ending(trial, lambda timer: timer.action == "reconcile")
     while ending.find_next_us(trial) is not None and trial.seq < last_seq:
         trial.clock.now_us = trial.work.next_us() or trial.now_us
         if _has_visible_work(trial):
-            return _start_controllers(state, facts, held)
-    return []
-
-
-def _may_need_controllers(state: Simulation, load_facts: LoadFacts) -> bool:
-    if state.settings.controllers or state.can_schedule:
-        return False
-    if state.node_timers.drains.blocked or any(state.cluster.objects.get(kind) for kind in MANAGED):
-        return True
-    return has_incomplete_deletions(state) or _awaits_autoscaler(state, load_facts)
+            return True
+    return False
 
 
 def _has_visible_work(trial: Simulation) -> bool:
@@ -201,17 +190,23 @@ def _has_visible_work(trial: Simulation) -> bool:
 def force_controllers(state: Simulation, load_facts: LoadFacts, *, wakes_autoscalers: bool) -> list[Event]:
     """Do `start_needed_controllers` although they may have nothing to do, for a comparison with a run that has."""
     facts = load_facts(state)
-    events = _start_controllers(state, facts, _list_held(state, facts))
+    events = _start_controllers(state, facts)
     return events + _wake_autoscalers(state) if wakes_autoscalers else events
 
 
-def _list_held(state: Simulation, facts: SnapshotFacts) -> list[ObjectKey]:
+def _list_members(families: Iterable[Family]) -> dict[ObjectKey, None]:
+    return dict.fromkeys(key for family in families for key in family.members)
+
+
+def _list_held(state: Simulation, facts: SnapshotFacts, among: Iterable[Family] | None) -> list[ObjectKey]:
+    """Return the workloads of these families, or of all, that their controllers must leave alone until they change."""
     held: list[ObjectKey] = []
-    families = get_families(state).by_owner
-    for key, summary in summarize_workloads(state).items():
-        is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
-        if is_still_stuck or summary.is_too_large or not families[key].recall(is_controllable):
-            held += summary.members
+    summaries = summarize_workloads(state)
+    for family in get_families(state).by_owner.values() if among is None else among:
+        if summary := summaries.get(key := family.key):
+            is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
+            if is_still_stuck or summary.is_too_large or not family.recall(is_controllable):
+                held += summary.members
     return held
 
 
@@ -246,8 +241,19 @@ def _wake_autoscalers(state: Simulation) -> list[Event]:
     return state.take_emitted()
 
 
-def _start_controllers(state: Simulation, facts: SnapshotFacts, held: Iterable[ObjectKey]) -> list[Event]:
-    events = state.switch_controllers(on=True)
+def _start_controllers(state: Simulation, facts: SnapshotFacts) -> list[Event]:
+    """Switch the controllers on, in a large cluster only for the workloads that may have work. Return the events."""
+    if (survey := survey_families(state)) is None:
+        return _switch_on(state, facts, _list_held(state, facts, None), None)
+    events = _switch_on(state, facts, _list_held(state, facts, survey.writing), list(_list_members(survey.writing)))
+    sync_all_budgets(state, state.cluster.group_keys("PodDisruptionBudget", namespace_of))
+    return events + state.take_emitted()
+
+
+def _switch_on(
+    state: Simulation, facts: SnapshotFacts, held: Iterable[ObjectKey], busy: Sequence[ObjectKey] | None
+) -> list[Event]:
+    events = state.switch_controllers(on=True, busy=busy)
     if _has_undeclared_autoscaler(state):
         events += state.change_settings(state.settings.change_autoscaling(mode="detected"))
     for change in facts.changes:
@@ -271,8 +277,9 @@ def examine_snapshot(snapshot: Simulation, prepared: PreparedSnapshot | None = N
     """Pass `prepared` if it is at hand."""
     summaries = summarize_workloads(snapshot).items()
     stuck = {key: _read_inputs(snapshot, summary) for key, summary in summaries if _is_stuck(snapshot, summary)}
-    changes, doubts, resting = prepared or prepare_snapshot(snapshot)
+    changes, doubts, resting, quiet = prepared or prepare_snapshot(snapshot)
     note_resting_workloads(snapshot, resting)
+    note_quiet_owners(snapshot, quiet)
     pending = {queued.key for queued in snapshot.queue}
     return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, pending, doubts)
 
@@ -286,7 +293,8 @@ def prepare_snapshot(snapshot: Simulation) -> PreparedSnapshot:
         prepare_object(trial, action, key, body)
 
     doubts = Preparation(trial, record_change).workload_caveats
-    return PreparedSnapshot(changes, doubts, list_resting_workloads(snapshot))
+    quiet = [] if snapshot.settings.controllers else list_quiet_owners(snapshot)
+    return PreparedSnapshot(changes, doubts, list_resting_workloads(snapshot), quiet)
 
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:

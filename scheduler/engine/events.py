@@ -299,6 +299,12 @@ class ReconcilePlanned(_Payload, tag="ReconcilePlanned", frozen=True):
     failures: int = 0
 
 
+class ReconcilesSkipped(_Payload, tag="ReconcilesSkipped", frozen=True):
+    """The controllers that have just started have nothing to do for any workload but the `busy` ones."""
+
+    busy: list[tuple[str, str, str]]
+
+
 class BindingAwaited(_Payload, tag="BindingAwaited", frozen=True):
     """The scheduler will see the binding of a nominated pod at `due_us`, or has just seen it if that is None."""
 
@@ -451,6 +457,7 @@ EventPayload = (
     | ScenarioCancelled
     | Reconciled
     | ReconcilePlanned
+    | ReconcilesSkipped
     | BindingAwaited
     | EvictionPlanned
     | NodeCheckPlanned

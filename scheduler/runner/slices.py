@@ -9,8 +9,8 @@ from scheduler.analysis.stepping import (
     ControllerStarter,
     LoadFacts,
     SnapshotFacts,
-    is_visible,
 )
+from scheduler.analysis.visible_events import is_visible
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import CycleFinished, Event
 from scheduler.engine.simulation import until

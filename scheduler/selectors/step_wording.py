@@ -8,8 +8,8 @@ from typing import NamedTuple
 from scheduler.analysis.agreement import name_observed_scheduler
 from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange, describe_trigger
 from scheduler.analysis.lives.records import NODE_DELETED, Stretch
-from scheduler.analysis.stepping import is_visible
 from scheduler.analysis.stuck_pods import stops_held_pod
+from scheduler.analysis.visible_events import is_visible
 from scheduler.engine.clock import SECOND_US, format_second
 from scheduler.engine.controllers.image_pulls import PULL_FAILED
 from scheduler.engine.controllers.job_cleanup import EXPIRED

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.settling import Ending
-from scheduler.analysis.stepping import is_visible
+from scheduler.analysis.visible_events import is_visible
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.objects import merge_patch

@@ -19,8 +19,8 @@ from scheduler import store
 from scheduler.analysis.lives.facts import Reconcile
 from scheduler.analysis.node_bricks import MAX_CARDS
 from scheduler.analysis.rollout import RolloutPreview
-from scheduler.analysis.stepping import is_visible
 from scheduler.analysis.subsets import SubsetSummary, find_composite
+from scheduler.analysis.visible_events import is_visible
 from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.events import Event, Reconciled
 from scheduler.engine.formatting import count, format_name

@@ -9,7 +9,7 @@ from typing import Any
 
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, UNSTARTED, Life, Series, Stretch
-from scheduler.analysis.stepping import is_visible
+from scheduler.analysis.visible_events import is_visible
 from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine import events
 from scheduler.engine.explain.unknown import is_unsupported

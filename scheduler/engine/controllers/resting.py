@@ -1,6 +1,6 @@
 """Remembers the workloads whose reconcile did nothing, so that controllers that start can leave them alone.
 
-Such a workload still gets its `Reconciled` event, so the log does not depend on this cache.
+One that is on the work queue still gets its `Reconciled` event, so the log does not depend on this cache.
 """
 
 from collections.abc import Iterable
@@ -118,6 +118,20 @@ def list_resting_workloads(state: SimulationState) -> list[ObjectKey]:
         if records := family.recall(_start_records):
             resting += (key for key, record in list(records.items()) if record == _ALWAYS)
     return [key for key in resting if key[0] in _SELF_CONTAINED]
+
+
+def is_self_contained(family: Family) -> bool:
+    """Return whether the family's reconciles read neither the time nor other objects, until they decide to write."""
+    members = family.members.items()
+    if any(key[0] not in _SELF_CONTAINED or member.metadata.deletion_timestamp for key, member in members):
+        return False
+    return family.recall(_start_records) is not None and not family.recall(_has_min_ready_seconds)
+
+
+def is_known_to_rest(family: Family) -> bool:
+    """Return whether this process has seen or been told that none of the family's reconciles ever does anything."""
+    records = family.recall(_start_records) or {}
+    return all(records.get(key) == _ALWAYS for key in family.members)
 
 
 def note_resting_workloads(state: SimulationState, keys: Iterable[ObjectKey]) -> None:

@@ -21,6 +21,7 @@ from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.settings import NodeGroupSize
 from scheduler.engine.state.drains import Drain, DrainOptions, Drains, Turn
+from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import is_orphaned
@@ -405,6 +406,11 @@ def _reconcile_planned(state: SimulationState, happening: events.ReconcilePlanne
         state.work.failures[key] = happening.failures
 
 
+def _skip_reconciles(state: SimulationState, happening: events.ReconcilesSkipped) -> None:
+    others = [key for key in state.work.reconciles if key[0] not in MANAGED]
+    state.work.reconciles.retain([*happening.busy, *others])
+
+
 def _await_binding(state: SimulationState, happening: events.BindingAwaited) -> None:
     state.node_timers.bindings.remove(happening.pod)
     if happening.due_us is not None:
@@ -467,6 +473,7 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ScenarioCancelled: _scenario_cancelled,
     events.Reconciled: _reconciled,
     events.ReconcilePlanned: _reconcile_planned,
+    events.ReconcilesSkipped: _skip_reconciles,
     events.BindingAwaited: _await_binding,
     events.EvictionPlanned: _plan_eviction,
     events.NodeCheckPlanned: _plan_node_check,

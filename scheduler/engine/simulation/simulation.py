@@ -3,7 +3,7 @@
 `handle(command)` applies each event that it emits through the same `apply` that replays a log.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 from weakref import proxy
 
@@ -32,8 +32,8 @@ from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import complete_deletions
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.errors import Invalid
-from scheduler.engine.events import ClusterCreated, Event, ResetDone
-from scheduler.engine.objects import Pod
+from scheduler.engine.events import ClusterCreated, Event, ReconcilesSkipped, ResetDone
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.backoff import Backoff
@@ -109,8 +109,11 @@ class Simulation(SimulationState):
         """Replace the settings, keep the scheduler configuration, and return the events."""
         return self.handle(ChangeProfile(self.configuration, msgspec.to_builtins(settings)))
 
-    def switch_controllers(self, *, on: bool) -> list[Event]:
+    def switch_controllers(self, *, on: bool, busy: Sequence[ObjectKey] | None = None) -> list[Event]:
+        """Start or stop the controllers, and return the events. With `busy`, they start with only these workloads."""
         events = self.change_settings(msgspec.structs.replace(self.settings, controllers=on))
+        if busy is not None:
+            self.emit(ReconcilesSkipped(list(busy)))
         return events + self.handle(CompleteDeletions())
 
     def create_claims(self, pod: Pod) -> None:

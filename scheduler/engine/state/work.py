@@ -48,6 +48,11 @@ class DueQueue[Key: (ObjectKey, str)]:
     def remove(self, key: Key) -> None:
         self._at.pop(key, None)
 
+    def retain(self, keys: Iterable[Key]) -> None:
+        """Remove all keys but these. They keep their times and their order."""
+        self._at = {key: self._at[key] for key in keys if key in self._at}
+        self._heap = sorted((at_us, mark, key) for key, (at_us, mark) in self._at.items())
+
     def get_due_us(self, key: Key) -> int | None:
         """Return the time at which the key is due, or None if it is not scheduled."""
         held = self._at.get(key)

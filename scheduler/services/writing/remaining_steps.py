@@ -6,7 +6,7 @@ from functools import partial
 
 from scheduler import store
 from scheduler.analysis.settling import Ending, Failures
-from scheduler.analysis.stepping import SnapshotFacts, has_steps_left
+from scheduler.analysis.stepping import SnapshotFacts, needs_controllers
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
 from scheduler.services.writing.edit_marks import load_edit_marks, load_snapshot_seq
@@ -15,6 +15,7 @@ from scheduler.store.cache import LRUCache
 
 _MAX_OBSERVED = 5_000  # events
 _facts: LRUCache[tuple[int, datetime, int, bool], SnapshotFacts] = LRUCache(32)
+_needs: LRUCache[tuple[store.Identity, int, int, bool], bool] = LRUCache(64)
 
 
 def has_run_ended(cluster_id: int, state: Simulation, seq: int) -> bool:
@@ -23,7 +24,12 @@ def has_run_ended(cluster_id: int, state: Simulation, seq: int) -> bool:
         return False
     may_adapt = state.cluster.objects.get("UnitedDeployment")  # only the log shows for how long it has tried in vain
     failures = recall_failures(cluster_id, seq) if may_adapt and not Ending(state).is_reached(state) else None
-    return not has_steps_left(state, failures, partial(load_snapshot_facts, cluster_id))
+    if not (failures.get_ending(state) if failures else Ending(state)).is_reached(state):
+        return False
+    decide = partial(needs_controllers, state, partial(load_snapshot_facts, cluster_id))
+    if state.settings.controllers or state.seq != seq:
+        return not decide()
+    return not _needs.get_or_create((store.get_identity(cluster_id), seq, state.now_us, state.is_masked), decide)
 
 
 def would_interrupt_run(cluster_id: int, state: Simulation, seq: int, session: str) -> bool:

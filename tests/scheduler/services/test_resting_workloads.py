@@ -9,6 +9,7 @@ import pytest
 from msgspec import to_builtins
 
 from scheduler import store
+from scheduler.analysis import quiet_families
 from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import examine_snapshot, force_controllers, wait_for_change
 from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
@@ -169,7 +170,9 @@ def reconcile_everything():
     keep_quick(["production", "generated", *sample_cases(list(DEMOS), 2), *sample_cases(DUMPS, 8)], DUMPS[0]),
     ids=str,
 )
-def test_a_session_is_the_same_as_when_everything_is_reconciled(name):
+def test_a_session_is_the_same_as_when_everything_is_reconciled(name, monkeypatch):
+    if name in ("production", "generated"):
+        monkeypatch.setattr(quiet_families, "MIN_WORKLOADS", 0)
     start = load_state(name)
     for seed in (f"{name} {number}" for number in sample_cases(range(6), every=6)):
         with reconcile_everything():
