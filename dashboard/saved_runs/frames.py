@@ -10,6 +10,7 @@ from dashboard.board.presenters.state import FrameSnapshot
 from dashboard.board.stage.presenters import StagePresenter
 from dashboard.board.status.presenters import present_saved_status
 from dashboard.board.status.schemas import StatusLine
+from dashboard.board.table.folds import Unfolding
 from dashboard.board.table.schemas import WorkloadTable
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.saved_runs.extent import Extent
@@ -30,8 +31,9 @@ class _EventParts:
     log: EditLog
     snapshot: FrameSnapshot | None = None
     lines: WorkloadLines | None = None
-    table: WorkloadTable | None = None
-    pictures: dict[bool, dict[str, Any] | None] = field(default_factory=dict)  # by whether answers are hidden
+    steps: dict[tuple[str, bool], Steps] = field(default_factory=dict)  # by the phase, and whether each is a step
+    tables: dict[bool, WorkloadTable | None] = field(default_factory=dict)  # by whether answers are hidden
+    pictures: dict[bool, dict[str, Any] | None] = field(default_factory=dict)  # likewise
 
 
 class SavedFrames:
@@ -56,7 +58,7 @@ class SavedFrames:
 
 class _SavedFramePresenter(FramePresenter):
     def __init__(self, extent: Extent, view: View, history: History, parts: _EventParts, *, has_cluster: bool) -> None:
-        super().__init__(extent.cluster, view, Rights())
+        super().__init__(extent.cluster, view._replace(unfolding=Unfolding(is_whole=True)), Rights())
         self._first_seq, self._history, self._parts = extent.first_seq, history, parts
         self.log = parts.log
         self.context = {"is_saved_run": True, "has_cluster": has_cluster}
@@ -74,9 +76,12 @@ class _SavedFramePresenter(FramePresenter):
     @cached_property
     def _steps(self) -> Steps:
         position, by_phase = Position(self.seq, self.phase), self.view.by_phase
-        return describe_steps(
-            self.cluster, position, by_phase=by_phase, with_progress=True, names_users=False, history=self._history
-        )
+        known, key = self._parts.steps, (self.phase, by_phase)
+        if key not in known:
+            known[key] = describe_steps(
+                self.cluster, position, by_phase=by_phase, with_progress=True, names_users=False, history=self._history
+            )
+        return known[key]
 
     @cached_property
     def line(self) -> StatusLine:
@@ -89,8 +94,10 @@ class _SavedFramePresenter(FramePresenter):
         return self._parts.lines
 
     def list_workloads(self) -> WorkloadTable | None:
-        self._parts.table = self._parts.table or super().list_workloads()
-        return self._parts.table
+        tables, is_hidden = self._parts.tables, self.view.hides_answers
+        if is_hidden not in tables:
+            tables[is_hidden] = super().list_workloads()
+        return tables[is_hidden]
 
     def _is_large(self) -> bool:
         """Return False, because a file has no late frame to leave work to."""

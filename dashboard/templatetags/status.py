@@ -9,7 +9,7 @@ from django import template
 from django.utils.html import format_html, format_html_join, json_script
 from django.utils.safestring import SafeString
 
-from dashboard.board.frames.embedding import present_first_frame
+from dashboard.board.frames.embedding import RENDERED_PARTS, present_first_frame
 from dashboard.board.frames.schemas import Frame, View
 from dashboard.board.status.admin_line import present_admin_moment
 from dashboard.templatetags.podium import ticked
@@ -38,7 +38,7 @@ def status_line(context: template.RequestContext) -> dict[str, Any]:
 @register.filter
 def embed_frame(frame: Frame) -> SafeString:
     """Return the frame as a script element, without the parts that the page has as HTML."""
-    parts = {name: part for name, part in frame.items() if name not in ("status", "edits")}
+    parts = {name: part for name, part in frame.items() if name not in RENDERED_PARTS}
     return json_script(msgspec.to_builtins(parts), "frame")
 
 

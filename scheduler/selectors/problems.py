@@ -35,6 +35,7 @@ _MAX_QUICK_PODS = 1_000
 _SHORT_QUEUE = 50  # pods whose dry run a page waits for
 _OBSERVATION_STEP = 30  # seconds; ages change between events, but need not be exact
 _audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
+_noteless_audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
 _queues: LRUCache[tuple[int, datetime, int, int], dict[str, Diagnosis]] = LRUCache(8)
 _snapshots: LRUCache[tuple[int, datetime, int], Provenance] = LRUCache(16)
 _counts: LRUCache[tuple[int, datetime, int], int] = LRUCache(256)
@@ -101,6 +102,17 @@ def get_audit(cluster: Cluster) -> Audit:
         )
     _counts.put((cluster.pk, cluster.created, cluster.seq), audit.problem_count)
     return audit
+
+
+def find_problems(cluster: Cluster, *, may_diagnose: bool) -> Audit | None:
+    """Return a diagnosis of the cluster that may lack notes. Unless it `may_diagnose`, it is None if none is cached."""
+    observed_us = get_observed_us(cluster)
+    key = cluster.pk, cluster.created, cluster.seq, observed_us
+    audit = _audits.get(key) or _noteless_audits.get(key)
+    if audit or not may_diagnose:
+        return audit
+    with store.reading(cluster.pk, cluster.seq) as state:
+        return _noteless_audits.put(key, audit_cluster(_create_finder(cluster, state, observed_us), with_notes=False))
 
 
 def audit_state(cluster: Cluster, state: Simulation) -> Audit:

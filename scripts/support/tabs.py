@@ -17,6 +17,7 @@ from urllib.parse import urlencode, urlsplit
 import requests
 from websockets.sync.client import connect
 
+from scripts.support.frame_changes import apply_patch
 from scripts.support.processes import PATIENCE_SECONDS
 
 _MAX_ATTEMPTS = 6  # as in static/js/retry.js
@@ -173,10 +174,12 @@ class Tab:
     def _build_query(self, **more: str) -> str:
         position = {"at": self.at} if self.at else {}
         view = {"page": self._kind, "path": self._address.path, **position, "after": self.cluster["seq"]}
-        return urlencode(view | more)
+        base = {"base": self._frame["id"]} if "id" in self._frame else {}
+        return urlencode(view | base | more)
 
     def _subscribe(self) -> None:
         self._view_id += 1
+        self._pushed = self._frame
         self.sent.append(query := self._build_query())
         self._send(type="view", id=self._view_id, query=query, stamp=self._frame.get("stamp") or "")
 
@@ -190,24 +193,33 @@ class Tab:
         if message["type"] == "sent" or message["view"] != self._view_id:
             return
         if message["type"] == "frame":
-            self._show(self._frame | message["parts"])
+            self._pushed = apply_patch(self._pushed, message)
+            self._show(self._pushed)
         self._send(type="ack")
 
+    def _has_forecast(self) -> bool:
+        return bool((self._frame.get("table") or {}).get("is_forecast"))
+
+    def _fetch_frame(self, path: str, **more: str) -> Any:
+        base, response = self._frame, self._get(f"{path}?{self._build_query(**more)}")
+        answer = response.json() if response.content else {}
+        return apply_patch(base, answer) if "base" in answer else answer.get("frame")
+
     def _load_late_frame(self) -> None:
-        key, stamp = self._frame["key"], self._frame["stamp"]
+        key, stamp, had_forecast = self._frame["key"], self._frame["stamp"], self._has_forecast()
 
         def has_passed() -> bool:
             return self._frame["key"] != key or not self._frame["awaits_simulation"]
 
-        response = self._get(f"late-frame.json?{self._build_query()}")
-        frame = response.json()["frame"] if response.content else None
+        defers_causes = "id" in self._frame and not had_forecast  # older pages have no `id`
+        frame = self._fetch_frame("late-frame.json", **({"causes": "later"} if defers_causes else {}))
         if frame and not has_passed() and self._frame["stamp"] in (stamp, frame["stamp"]):
             self._show(frame)
             self._subscribe()
-        self._wait(has_passed, _LATE_RETRY_SECONDS)
+        self._wait(lambda: has_passed() or self._has_forecast() != had_forecast, _LATE_RETRY_SECONDS)
 
     def _move(self, to: str) -> None:
-        frame = self._get(f"frame.json?{self._build_query(to=to)}").json()["frame"]
+        frame = self._fetch_frame("frame.json", to=to)
         self.at = frame["cluster"]["seq"] if frame["past"] else None
         self._show(frame)
         self._subscribe()

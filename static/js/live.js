@@ -1,6 +1,7 @@
 // @ts-check
 // Brings frames into the store: pushed ones, and those that it fetches for a move, a simulation or a lost socket.
 import { isSaved } from './address.js';
+import { applyChanges } from './board/frames/frame-changes.js';
 import { FrameSocket } from './board/frames/frame-socket.js';
 import { showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
@@ -20,6 +21,7 @@ export class Live {
   /** The view that was asked for last, and that of the frame in the store. */
   #askedView = '';
   #shownView = '';
+  /** @type {any} the frame in the store, as the server has sent it */ #frame = {};
   #isSimulating = false;
   #failures = 0;
   /** Whether the server says that the cluster or the shown event is gone, or no longer the user's to see. */
@@ -38,8 +40,9 @@ export class Live {
     this.socket = new FrameSocket(base, this);
   }
 
-  /** @param {any} first a state with the choices for which the page's first frame was built */
-  open(first = this.store.state) {
+  /** @param {any} first a state with the choices for which the page's first frame was built @param {any} frame that one */
+  open(first = this.store.state, frame = {}) {
+    this.#frame = frame;
     this.#askedView = this.#shownView = this.#encodeView(first);
     this.store.addEventListener('change', (event) => this.#handleChange(/** @type {CustomEvent} */ (event).detail));
     this.#handleChange({});
@@ -123,12 +126,12 @@ export class Live {
 
   /** Fetch the frame with the simulations that the shown one awaits, and drop it if that has passed. */
   async #simulate() {
-    const { awaits_simulation: isAwaited, key, stamp } = this.store.state;
+    const { awaits_simulation: isAwaited, key, stamp, table } = this.store.state;
     if (!isAwaited || !this.#getStamp() || this.#isSimulating || this.#failures) return;
     this.#isSimulating = true;
     const view = this.#encodeView();
     try {
-      const frame = (await this.#request('late-frame.json', {}))?.frame;
+      const frame = (await this.#request('late-frame.json', table?.is_forecast ? {} : { causes: 'later' }))?.frame;
       const isWanted = () => {
         const { state } = this.store;
         const isSameMoment = state.key === key && state.past === frame.past && this.#shownView === view;
@@ -138,7 +141,10 @@ export class Live {
     } catch {
       this.#setBehind(true);
     }
-    const hasPassed = () => this.store.state.key !== key || !this.store.state.awaits_simulation;
+    const hasPassed = () => {
+      const { state } = this.store;
+      return state.key !== key || !state.awaits_simulation || state.table?.is_forecast !== table?.is_forecast;
+    };
     if (!hasPassed()) await waitFor(this.store, 'change', POLL_MS, hasPassed);
     this.#isSimulating = false;
     this.#simulate();
@@ -156,6 +162,7 @@ export class Live {
       await Promise.all(this.#preparers.map((prepare) => prepare(next)));
       if (!isWanted()) return false;
       this.#shownView = view;
+      this.#frame = frame;
       if (isMove) showPosition(frame.past ? frame.cluster.seq : null, frame.upto);
       this.store.dispatch(action);
       this.#setBehind(false);
@@ -177,21 +184,23 @@ export class Live {
   /** @param {Fields} fields */
   #buildQuery(fields) {
     const { past, upto, cluster } = this.store.state;
-    const all = Object.entries({ at: past && cluster.seq, upto, after: cluster.seq, ...fields });
+    const all = Object.entries({ at: past && cluster.seq, upto, after: cluster.seq, base: this.#frame.id, ...fields });
     return `${this.#encodeView()}&${new URLSearchParams(all.filter(([, value]) => value))}`;
   }
 
   #subscribe() {
     this.#askedView = this.#encodeView();
-    this.socket.subscribe(this.#buildQuery({}), this.#getStamp());
+    this.socket.subscribe(this.#buildQuery({}), this.#getStamp(), this.#frame);
   }
 
   /** Return null if the server has nothing new. @param {string} path @param {Fields} fields */
   async #request(path, fields) {
+    const base = this.#frame;
     const response = await fetchWithRetry(`${this.base}${path}?${this.#buildQuery(fields)}`);
     if ([403, 404].includes(response.status)) this.#isGone = true;
     if (!response.ok) throw new Error(`${path} answered ${response.status}`);
-    return response.status === 204 ? null : response.json();
+    const answer = response.status === 204 ? null : await response.json();
+    return answer?.base ? { ...answer, frame: applyChanges(base, answer) } : answer;
   }
 
   /** Requests take turns, so that none overtakes another. @template Result @param {() => Promise<Result>} request */

@@ -41,10 +41,18 @@ function pinSelection({ cluster, table, ui }, { selected }) {
   return { ...(selected && { selectedSeq: cluster.seq }), selectedPod: findExplainedPod(table, selected) };
 }
 
+// The line of a selected workload, which names its waiting pod, may come after the selection.
+function pinLatePod(before, state) {
+  const { selected = '', selectedPod, selectedSeq } = state.ui;
+  if (selectedPod || selectedSeq !== state.cluster.seq || findExplainedPod(before.table, selected)) return state;
+  const pod = findExplainedPod(state.table, selected);
+  return pod ? { ...state, ui: { ...state.ui, selectedPod: pod } } : state;
+}
+
 export function reduce(state, action) {
   switch (action.type) {
     case 'frame':
-      return enterFrame(state, action.frame);
+      return pinLatePod(state, enterFrame(state, action.frame));
     case 'progress':
       return progress(state, action.progress);
     case 'link':

@@ -55,7 +55,7 @@ export function startTransport({ ui = {}, panels = '', isScripted = false } = {}
     all.push(...found);
     for (const panel of found) panel.start?.(store, room);
   }
-  live.open(initial(frame));
+  live.open(initial(frame), frame);
   startTicking(store);
   if (!frame.zones) startAges(store); // on the board the server writes none
   startWaysBack(store);

@@ -1,6 +1,7 @@
 """The benchmarks' imitation of the board asks the server for what the real one does."""
 
 import json
+import re
 
 import requests
 
@@ -50,6 +51,9 @@ def test_an_edit_and_back_send_the_same_requests_and_subscriptions(site, writer,
     page.get_by_role("button", name="Back", exact=True).click()
     wait_until(lambda: page.evaluate("true") and "&at=" in sent[-1], patience=30)
     # A late frame is followed by a subscription only if it overtakes the pushed one.
-    racing = {one.partition("?")[2] for one in sent if one.startswith("late-frame.json")}
+    real, imitated = (
+        {re.sub(r"base=\w+", "base", one.replace("imitated", "real")) for one in asked} for asked in (sent, tab.sent)
+    )
+    racing = {one.partition("?")[2].removesuffix("&causes=later") for one in real if one.startswith("late-frame.json")}
     assert racing
-    assert set(sent) - racing == {one.replace("imitated", "real") for one in tab.sent} - racing
+    assert real - racing == imitated - racing

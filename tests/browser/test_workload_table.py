@@ -17,7 +17,8 @@ from tests.scheduler.playing import patch
 SHOW_A_THOUSAND = """({ store }) => {
   const [line] = store.state.table.lines;
   const lines = Array.from({ length: 1000 }, (_, at) => ({ ...line, key: `Job/a/<i>${at}`, label: `<i>${at}` }));
-  store.dispatch({ type: 'part', part: { table: { ...store.state.table, lines } } });
+  const folds = [{ id: 'changed', size: 1000, sent: 1000, is_long: false }];
+  store.dispatch({ type: 'part', part: { table: { ...store.state.table, lines, folds } } });
 }"""
 ADD_COUNT = """({ store }) => {
   const lines = store.state.table.lines.map((line) => ({ ...line, cause: `**2 Pending:** ${line.cause}` }));
@@ -72,8 +73,24 @@ def test_each_workload_has_its_own_cause_unless_answers_are_hidden(visit, writer
     page.route_web_socket("**/frames/", lambda _: None)  # only the page's first frame, which has the causes
     page.route("**/frame.json*", lambda route: route.fulfill(status=204))
     page.reload()
-    expect(huge).to_contain_text("3 Pending")
+    expect(page.locator("workload-table[data-claim]")).to_be_attached()
     expect(page.locator(".workload-cause p")).to_have_count(0)
+
+
+def test_a_long_fold_gets_its_lines_when_it_is_opened_or_one_is_selected(visit, writer):
+    elsewhere(a_cluster, 13, 0, 45, "demo")
+    page = visit(reduced_motion="reduce").log_in().open("/c/demo/?select=pod:default/run-9")
+    table, selected = page.locator("workload-table"), page.locator(".workload-line[data-selected]")
+    expect(selected).to_contain_text("run-9")  # the last by name
+    page.keyboard.press("Escape")
+    expect(table.locator("[role=grid]")).to_have_attribute("aria-rowcount", "2")
+    assert table.evaluate("({ store }) => store.state.table.folds[0].size") == 45
+    table.get_by_role("rowheader", name="45 unchanged").click()
+    expect(table.locator("[role=grid]")).to_have_attribute("aria-rowcount", "47")
+    for key in ("End", "Enter"):
+        page.keyboard.press(key)
+    expect(selected).to_contain_text("run-9")
+    expect(selected).to_be_in_viewport()
 
 
 def test_the_keyboard_opens_a_fold_and_only_what_changes_or_is_in_view_is_drawn(visit, writer):

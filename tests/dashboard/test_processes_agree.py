@@ -39,7 +39,7 @@ NODE_PATHS = ("/", "/lately/")
 CYCLE_PATHS = (".json", "/scores.json")
 NOT_FROM_THE_LOG = re.compile(  # the browser asks for the badge and the forecast if a page lacks them
     r'name="csrf[^>]*>|<nav.*?</nav>|<status-line.*?</status-line>|data-reads-forecast.*?</header>'
-    r'|"(?:is_done|awaits_simulation)": \w+(?=[^\n]*</script>)',
+    r'|"(?:is_done|awaits_simulation|id)": [\w"]+(?=[^\n]*</script>)',
     re.DOTALL,
 )
 

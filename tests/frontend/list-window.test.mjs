@@ -1,7 +1,6 @@
 // @ts-check
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
-import { applyChanges } from '../../static/js/board/frames/frame-changes.js';
 import { fitWindow, pinEntry, revealEntry } from '../../static/js/board/run_list/list-window.js';
 
 const WIDTHS = [40, 40, 40, 40, 40, 40];
@@ -21,10 +20,4 @@ test('the edit stays beside a window that has left it, if both fit', () => {
   assert.deepEqual(pin(130, 0), { window: [4, 5], isPinned: true });
   assert.deepEqual(pin(130, 3), { window: [3, 5], isPinned: false });
   assert.deepEqual(pin(70, 0), { window: [5, 5], isPinned: false });
-});
-
-test('a pushed list names its unchanged entries by their old places', () => {
-  const before = { run_list: { entries: [{ id: 'a' }, { id: 'b' }] } };
-  const { run_list: list } = applyChanges(before, { parts: { run_list: { entries: [1, { id: 'c' }] } } });
-  assert.deepEqual(list.entries, [{ id: 'b' }, { id: 'c' }]);
 });

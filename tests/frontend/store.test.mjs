@@ -5,14 +5,14 @@ import { applyChanges } from '../../static/js/board/frames/frame-changes.js';
 import { board, openCycle } from './fixture.mjs';
 
 const start = (change = {}) => ({ ...initial(board()), ...change });
-const tell = (state, parts, by = 1) => {
+const tell = (state, parts, by = 1, patches = {}) => {
   const cluster = { ...state.cluster, seq: state.cluster.seq + by };
-  return reduce(state, { type: 'frame', frame: applyChanges(state, { parts: { cluster, ...parts } }) });
+  return reduce(state, { type: 'frame', frame: applyChanges(state, { base: 'a', parts: { cluster, ...parts }, patches }) });
 };
 
 test('a frame replaces its parts, and the others stay the same objects', () => {
   const state = start({ picture: { nodes: [['a'], ['b']] } });
-  const next = tell(state, { lanes: [], picture: { nodes: [1, ['c']] } });
+  const next = tell(state, { lanes: [] }, 1, { picture: { parts: {}, patches: { nodes: [[1, 2], { new: ['c'] }] } } });
   assert.deepEqual([next.lanes, next.picture.nodes], [[], [['b'], ['c']]]);
   assert.equal(next.cycle, state.cycle);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { arrangeRows } from '../../static/js/board/table/folds.js';
-import { describeCounts, nameLines, removeAnswers } from '../../static/js/board/table/lines.js';
+import { describeCounts, nameLines } from '../../static/js/board/table/lines.js';
 import { describePods } from '../../static/js/queue/pod-card.js';
 import { initial, reduce } from '../../static/js/store.js';
 
@@ -10,15 +10,17 @@ const buildLine = (label, more) => ({ ...PLAIN, key: `Deployment/shop/${label}`,
 const buildLines = (labels, more) => [...labels].map((label) => buildLine(label, more));
 
 function arrange(lines, room, more) {
-  const rows = arrangeRows(lines, { room, isNarrow: false, opened: new Set(), selected: '', ...more });
-  return rows.map((row) => row.line?.label ?? `(${row.lines.length})`).join('');
+  const folds = [...Map.groupBy(lines, ({ place, reason }) => place + reason)]
+    .map(([id, { length }]) => ({ id, size: length, sent: length }));
+  const rows = arrangeRows({ lines, folds }, { room, isNarrow: false, opened: [], selected: '', ...more });
+  return rows.map((row) => row.line?.label ?? `(${row.size})`).join('');
 }
 
 test('lines with one place and reason fold above six, and from the last up for lack of room', () => {
   const worse = [...buildLines('ab', { place: 'worse', reason: 'x' }), buildLine('c', { place: 'worse', reason: 'y' })];
   const lines = [...worse, ...buildLines('de', { place: 'changed' }), ...buildLines('fghijkl')];
   assert.deepEqual([1000, 125, 0].map((room) => arrange(lines, room)), ['abcde(7)', 'abc(2)(7)', '(2)c(2)(7)']);
-  assert.equal(arrange(lines, 0, { opened: new Set(['changed ']), selected: 'Deployment/shop/g' }), '(2)c(2)de(7)g');
+  assert.equal(arrange(lines, 0, { opened: ['changed'], selected: 'Deployment/shop/g' }), '(2)c(2)de(7)g');
   assert.equal(arrange(buildLines('abc', { rules: ['requires ssd'] }), 0), 'abc');
 });
 
@@ -33,12 +35,11 @@ test('no two lines have the same name', () => {
   );
 });
 
-test('with answers hidden, a pod that will not fit looks like one that will', () => {
-  const waiting = { place: 'waiting', before: '0/1', after: '0/1', pending: 1, has_problem: false, details: '' };
-  const doomed = { ...waiting, place: 'troubled', has_problem: true, cause: 'x', reason: 'x', details: 'x' };
-  const table = { lines: [buildLine('b', doomed), buildLine('a', waiting)] };
-  assert.deepEqual(removeAnswers(table, false).lines, buildLines('ab', waiting));
-  assert.equal(removeAnswers({ ...table, is_forecast: true }, false), null);
+test('a selected line that comes later asks for its pod', () => {
+  const ui = { selected: 'workload:Deployment/shop/a' };
+  const frame = { cluster: { seq: 1 }, table: { lines: [buildLine('a', { pod: 'shop/a-1' })] } };
+  const early = initial({ ...frame, table: { lines: [] } }, ui);
+  assert.equal(reduce(early, { type: 'frame', frame }).ui.selectedPod, 'shop/a-1');
 });
 
 test('a selected line keeps asking for the pod that it had', () => {

@@ -11,7 +11,7 @@ from django.http import Http404, QueryDict
 
 from dashboard.board.consumers import BAD_MESSAGE, LIVE_REST_SECONDS, ClusterConsumer
 from dashboard.board.feed import Feed
-from dashboard.board.frames.changes import diff_frames
+from dashboard.board.frames.bases import find_base
 from dashboard.board.frames.forms import parse_view
 from dashboard.board.frames.presenters import Occasion
 from dashboard.board.frames.schemas import View
@@ -42,9 +42,10 @@ class _Subscription(msgspec.Struct, tag="view"):
 class FrameConsumer(ClusterConsumer):
     """Sends a `frame` whenever the stamp changes, and the `progress` of that frame's cycle.
 
-    A view's first frame is whole, and each later one has the changes. The page acknowledges a message once it is drawn.
-    Until then, each poll repeats its number in a `sent` message, by which the page finds that it was lost. An `absent`
-    message says that the view's event is not in the log.
+    A frame has the changes against the one before it. A view's first frame has those against the `base` in its query,
+    or is whole if that is unknown. The page acknowledges a message once it is drawn. Until then, each poll repeats its
+    number in a `sent` message, by which the page finds that it was lost. An `absent` message says that the view's event
+    is not in the log.
     """
 
     def __init__(self) -> None:
@@ -54,6 +55,7 @@ class FrameConsumer(ClusterConsumer):
         self._subscribed_at = self._edited_at = float("-inf")
         self._read_at = float("-inf")  # of the status from which the shown frame was built
         self._shown: Mapping[str, Any] = {}
+        self._base_id = ""  # of the frame that the page had when it subscribed
         self._checked_stamp = ""  # of the last turn, whether or not that had a frame
         self._edited_seq = 0
         self._changes_by_itself = True  # as of the last turn
@@ -78,7 +80,8 @@ class FrameConsumer(ClusterConsumer):
 
     def _subscribe(self, message: _Subscription) -> None:
         """Switch to the view in the message, restart the numbering of messages, and queue an update for that view."""
-        self._view = parse_view(QueryDict(message.query))
+        query = QueryDict(message.query)
+        self._view, self._base_id = parse_view(query), query.get("base", "")
         self._view_id, self._number, self._shown = message.id, 0, {"stamp": message.stamp}
         self._shared = get_shared_frames(self.cluster_id)
         self._subscribed_at = self.changed_at = monotonic()  # the page's frame may be newer than the last poll
@@ -191,7 +194,8 @@ class FrameConsumer(ClusterConsumer):
             return False
         if progress and feed.newest > cluster.seq:  # the cycle has gone on, and this frame would delay its result
             return False
-        changes = diff_frames(self._shown, frame)
+        base = self._shown if "id" in self._shown else find_base(cluster.pk, rights, self._base_id)
+        changes = self._shared.diff(base, frame) if base else {"parts": frame}
         self._view, self._shown = view._replace(after=frame["cluster"]["seq"]), frame
         self._read_at = status.read_at
         if feed.requested_at < status.read_at:  # or else the run may have ended while the frame was built

@@ -5,6 +5,7 @@ from typing import cast, get_args
 from django.http import Http404, QueryDict
 
 from dashboard.board.frames.schemas import PageName, View
+from dashboard.board.table.folds import MAX_LONG_FOLDS, Unfolding
 from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.events import parse_subject_key
 from scheduler.engine.objects import ObjectKey
@@ -44,6 +45,8 @@ def parse_view(query: QueryDict) -> View:
         end_seq=_parse_event(query, "ended"),
         after=_parse_event(query, "after"),
         is_playing="playing" in query,
+        unfolding=Unfolding(tuple(query.getlist("fold")[-MAX_LONG_FOLDS:]), query.get("line", "")),
+        defers_causes=query.get("causes") == "later",
     )
 
 

@@ -8,6 +8,7 @@ from django.contrib.auth.models import AbstractUser, AnonymousUser
 
 from dashboard.board.run_list.schemas import RunListView
 from dashboard.board.stage.schemas import Stage
+from dashboard.board.table.folds import Unfolding
 from dashboard.board.table.schemas import WorkloadTable
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.lanes.schemas import Picture
@@ -39,6 +40,8 @@ class View(NamedTuple):
     after: int = 0  # the event that the page shows now
     is_replayed: bool = False  # whether the page has just stepped here from the past
     is_playing: bool = False  # whether the page replays the past
+    unfolding: Unfolding = Unfolding()  # what the table shows of its long folds
+    defers_causes: bool = False  # whether a late frame leaves the causes of a forecast to the next one
 
     @property
     def has_timeline(self) -> bool:
@@ -77,6 +80,7 @@ class Frame(TypedDict, total=False):
 
     key: Required[str]  # the cluster, the event and the phase
     stamp: Required[str]  # from `build_stamp`; "" in a page's first frame, if that lacks parts
+    id: str  # from `keep_frame`; a saved run has none
     cluster_id: Required[int]  # changes if the cluster is replaced
     past: Required[bool]
     upto: Required[str]

@@ -1,13 +1,15 @@
 """Builds each pushed frame once for all the WebSockets of a process that may see the same."""
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from copy import copy
 from time import monotonic
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from weakref import WeakValueDictionary
 
+from dashboard.board.frames.bases import keep_frame
+from dashboard.board.frames.changes import diff_frames
 from dashboard.board.frames.presenters import FramePresenter, Occasion
 from dashboard.board.frames.schemas import Frame, Rights, View, build_stamp
 from dashboard.board.poller import read_on_thread
@@ -36,6 +38,7 @@ class _SharedFrames:
         self._delays: dict[ExitStack, int] = {}  # the open delays of new writes, each with its `written_seq`
         self._revision = ""
         self._frames: dict[tuple[View, Rights, Occasion], asyncio.Task[_Built]] = {}
+        self._changes: dict[tuple[str, str], dict[str, Any]] = {}  # by the IDs of the base and the frame
         self._turn = asyncio.Lock()
 
     def skip_earlier_writes(self, seq: int) -> None:
@@ -73,7 +76,7 @@ class _SharedFrames:
         `written_seq` is the last event of the write that it is to show, if any.
         """
         if revision != self._revision or len(self._frames) > _MAX_KEPT:
-            self._revision, self._frames = revision, {}
+            self._revision, self._frames, self._changes = revision, {}, {}
         frames, key = self._frames, (view, rights, occasion)
         if key not in frames:
             presenter = FramePresenter(copy(cluster), *key)
@@ -84,6 +87,15 @@ class _SharedFrames:
         except Exception:
             frames.pop(key, None)
             raise
+
+    def diff(self, base: Mapping[str, Any], frame: Frame) -> dict[str, Any]:
+        """Return the result of `diff_frames`, which is computed once for all who have the same base."""
+        key = base["id"], frame["id"]
+        if len(self._changes) > _MAX_KEPT:
+            self._changes = {}
+        if key not in self._changes:
+            self._changes[key] = diff_frames(base, frame)
+        return self._changes[key]
 
     async def _build_in_turn(self, presenter: FramePresenter, stamp: str, written_seq: int) -> _Built:
         """Build a frame on a thread, after the cluster's earlier frames, and mark the write `written_seq` as shown."""
@@ -105,7 +117,7 @@ def get_shared_frames(cluster_id: int) -> _SharedFrames:
 
 
 def _present(presenter: FramePresenter, stamp: str) -> Frame | None:
-    """Build the presenter's frame, or return None if the log lacks the view's event.
+    """Build and keep the presenter's frame, or return None if the log lacks the view's event.
 
     A frame for scoring is also None unless the latest cycle is open and has not reached Map.
     """
@@ -116,4 +128,4 @@ def _present(presenter: FramePresenter, stamp: str) -> Frame | None:
         record = cycle_record(cluster.pk, cluster.cycle, cluster.seq)
         if record is None or record.decision is not None or record.phase in _SCORED_PHASES:
             return None
-    return presenter.present(stamp)
+    return keep_frame(presenter.present(stamp), presenter.rights)

@@ -1,7 +1,8 @@
-"""A whole frame over HTTP: for a move through the history, after a gap, and without a WebSocket."""
+"""A frame over HTTP: for a move through the history, after a gap, and without a WebSocket."""
 
 from django.http import HttpRequest, HttpResponse
 
+from dashboard.board.frames.bases import shorten_frame
 from dashboard.board.frames.forms import parse_view
 from dashboard.board.frames.presenters import FramePresenter, Occasion
 from dashboard.board.frames.schemas import Rights, build_stamp, read_revision
@@ -15,7 +16,8 @@ from scheduler.services.writing.notifications import publish
 def get_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return JSON with the `frame` of a view, or of the position `?to=` from it, and whether that `has_moved`.
 
-    Answer 204 if the stamp is still `?unless=`, even with `?to=`.
+    If the frame `?base=` is known, the changes against it replace `frame`. Answer 204 if the stamp is still `?unless=`,
+    even with `?to=`.
     """
     view = parse_view(request.GET)._replace(at=read_at_seq(request, cluster))
     rights = Rights.of(request.user, cluster.pk)
@@ -27,14 +29,14 @@ def get_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         at, phase, has_moved = find_target(request, cluster)
         view = view._replace(at=at, upto=phase if at else "", is_replayed=request.GET["to"] == "forward")
     frame = FramePresenter(cluster, view, rights).present(stamp)
-    return json_response({"frame": frame, "has_moved": has_moved})
+    return json_response({**shorten_frame(frame, rights, request.GET.get("base", "")), "has_moved": has_moved})
 
 
 @cluster_view
 def get_late_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the frame with its simulations, such as the forecast, which may be saved and announced to other pages.
 
-    Answer 204 if the view is no longer at event `?after=`.
+    It takes `?base=` as `get_frame` does. Answer 204 if the view is no longer at event `?after=`.
     """
     view = parse_view(request.GET)._replace(at=read_at_seq(request, cluster))
     if view.after and view.after != (view.at or cluster.seq):
@@ -44,4 +46,4 @@ def get_late_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     frame = FramePresenter(cluster, view, rights, Occasion.LATE).present()
     if frame["stamp"] != stamp:  # a forecast was saved, which other pages show too
         publish(cluster.pk, cluster.seq, events=())
-    return json_response({"frame": frame})
+    return json_response(shorten_frame(frame, rights, request.GET.get("base", "")))

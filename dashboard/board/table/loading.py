@@ -4,12 +4,14 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
+from dashboard.board.table.folds import Unfolding
 from dashboard.board.table.presenters import TableFacts, present_table
 from dashboard.board.table.remarks import explain_line, explain_refusals
 from dashboard.board.table.schemas import WorkloadTable
 from dashboard.common.run_colours import load_run_colours
 from scheduler import store
 from scheduler.analysis.object_errors import describe_object_errors
+from scheduler.diagnosis.findings import Audit
 from scheduler.diagnosis.invalid_objects import MAX_CHECKED
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork
@@ -17,7 +19,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
 from scheduler.selectors.past import as_of
-from scheduler.selectors.problems import audit_state, get_audit, peek_audit
+from scheduler.selectors.problems import audit_state, find_problems, get_audit
 from scheduler.selectors.refusals import find_refusal
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.workload_causes import WorkloadCause, index_causes
@@ -42,7 +44,9 @@ class TableRequest(NamedTuple):
     is_small: bool  # whether the board draws rows
     is_running: bool
     hides_answers: bool
+    is_at_rest: bool
     may_diagnose: bool  # otherwise only a diagnosis that is at hand is used
+    unfolding: Unfolding
 
 
 def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadTable, bool]:
@@ -67,11 +71,12 @@ def load_table(request: TableRequest, present: WorkloadLines) -> tuple[WorkloadT
             is_forecast=pair is not None,
             has_statuses=request.is_small,
             hides_answers=request.hides_answers,
+            is_at_rest=request.is_at_rest,
             colours=colours if request.is_small else colours.of_subsets,
             errors=errors,
         )
         described = fork(pair.edited.after) if pair else state  # rules and causes must be of one moment
-        return present_table(described, lines, facts), is_due and causes is None
+        return present_table(described, lines, facts, request.unfolding), is_due and causes is None
 
     with reveal_values(), store.reading(cluster.pk, seq) as state:  # no rule has a sensitive value
         checked = lines[:MAX_CHECKED] if request.is_small else ()
@@ -119,6 +124,9 @@ def _diagnose(request: TableRequest) -> _Causes | None:
             end = fork(pair.edited.after)  # requests share the pair
             _forecast_causes[pair] = index_causes(audit_state(shown, end), end, has_ended=True)
         return _forecast_causes.get(pair)
-    audit = get_audit(shown) if request.may_diagnose else peek_audit(shown)
+    if request.is_small and request.may_diagnose:
+        audit: Audit | None = get_audit(shown)  # its notes cost little, and Problems shares it
+    else:
+        audit = find_problems(shown, may_diagnose=request.may_diagnose)
     with store.reading(cluster.pk, request.seq) as state:
         return index_causes(audit, state, has_ended=request.end is not None) if audit else None

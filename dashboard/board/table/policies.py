@@ -28,10 +28,11 @@ def list_policies(state: Simulation, lines: Sequence[WorkloadLine]) -> list[Poli
     for one in state.objects("LimitRange"):
         phrases = describe_limit_range(cast(LimitRange, one))
         found += [(namespace_of(one), _NO_SHARE, "LimitRange", one.name, f", {phrase}") for phrase in phrases]
-    places: dict[str, Place] = {}
-    for line in lines:
+    unchanged = Place.UNCHANGED
+    places = {line.owner[1]: unchanged for line in lines}
+    for line in [line for line in lines if line.is_lacking or line.place is not unchanged]:
         place = Place.WORSE if line.is_lacking else line.place
-        places[line.owner[1]] = min(place, places.get(line.owner[1], place))
+        places[line.owner[1]] = min(place, places[line.owner[1]])
     has_namespaces = len(places.keys() | {one[0] for one in found}) > 1
     found.sort(key=lambda one: (places.get(one[0], Place.UNCHANGED), -one[1], one[0], one[3]))
     return [

@@ -2,10 +2,12 @@
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from functools import partial
-from operator import itemgetter
+from functools import lru_cache, partial
+from itertools import compress
+from operator import attrgetter
 from typing import NamedTuple, cast
 
+from dashboard.board.table.folds import Unfolding, fold_groups, group_lines, sort_by_label
 from dashboard.board.table.policies import list_policies
 from dashboard.board.table.remarks import describe_block, describe_details, describe_remark
 from dashboard.board.table.schemas import DipTag, PlaceName, SubsetTag, TableLine, WorkloadTable
@@ -23,9 +25,7 @@ from scheduler.selectors.workload_causes import WorkloadCause
 from scheduler.selectors.workload_lines import Place, WorkloadLine
 from scheduler.what_if.forecast.dips import format_dip
 
-_MAX_LINES = 2_000  # about 600 kB of a frame; the Workloads and Pods pages have the rest
 _NO_CAUSE = WorkloadCause("", "")
-_ORDER: dict[str, float] = {place.name.lower(): place.value for place in Place}
 
 
 class TableFacts(NamedTuple):
@@ -39,53 +39,91 @@ class TableFacts(NamedTuple):
     is_forecast: bool = False
     has_statuses: bool = False  # whether rules say how they stand, which takes a pass over the nodes for each
     hides_answers: bool = False
+    is_at_rest: bool = False  # until then, a warning may come from a forecast or a dry run, and so be an answer
     colours: RunColours = RunColours()
     errors: Mapping[ObjectKey, str] = {}  # why Kubernetes would refuse a workload
 
 
-def present_table(state: Simulation, lines: Sequence[WorkloadLine], facts: TableFacts) -> WorkloadTable:
+def present_table(
+    state: Simulation, lines: Sequence[WorkloadLine], facts: TableFacts, unfolding: Unfolding
+) -> WorkloadTable:
     """Return the table of these lines, the most notable first, with their counts and the namespaces' policies.
 
-    Lines beyond `_MAX_LINES` are only counted. `state` is the one that the lines' `after` describes. A line without a
-    problem or a rule's status is cached.
+    Of a long fold, only the lines that the page draws are presented. `state` is the one that the lines' `after`
+    describes. A line without a problem or a rule's status is cached.
     """
-    families = get_families(state).by_owner
-    labels = recall_labels(tuple([line.owner for line in lines]))
+    owners = tuple(map(attrgetter("owner"), lines))
+    ordered = sort_by_label(lines, owners)
+    if not facts.hides_answers and (dips := {one: one.dip.rank for one in lines if one.dip and one.dip.is_serious}):
+        ordered = sorted(filter(dips.__contains__, ordered), key=dips.__getitem__) + [
+            line for line in ordered if line not in dips
+        ]
+    explained = {*facts.causes, *facts.refusals, *facts.errors}
+    groups = group_lines(ordered, partial(_find_fold, facts), explained, has_edit=facts.has_edit or facts.hides_answers)
+    folded = fold_groups(groups, unfolding)
+    families, labels = get_families(state).by_owner, recall_labels(owners)
     versions = tuple(map(state.cluster.get_version, ("PodDisruptionBudget", "PriorityClass", "LimitRange")))
-    shared = versions, facts.hides_answers, facts.colours.styles
+    shared = versions, facts.colours.styles
     selected = list_selected_labels(families.values()) if facts.has_statuses else ()
     presented = []
-    for line in lines:
+    for line in folded.lines:
         owner = line.owner
         family = families.get(owner) or facts.earlier_families.get(owner)
         is_plain = not (line.is_lacking or line.row or line.place is Place.WORSE or line.foreseen_remark)
-        is_plain = is_plain and not (facts.has_statuses or owner in facts.refusals or owner in facts.causes)
-        if family and is_plain:
-            inputs = line.after if line.place is Place.UNCHANGED else line, labels[owner], shared
+        if family and is_plain and not (facts.has_statuses or owner in explained):
+            is_unchanged = line.place is Place.UNCHANGED
+            inputs = line.after if is_unchanged else (line, facts.hides_answers), labels[owner], shared
             presented.append(family.recall(partial(_present_line, state, line, labels, facts), inputs, TableLine))
         else:
             presented.append(_present_line(state, line, labels, facts, family, selected))
-    order = _ORDER if facts.has_edit else _ORDER | {"troubled": Place.WORSE + 0.5}  # those are then the result
-    presented.sort(key=itemgetter("label", "key"))
-    if dips := {"/".join(line.owner): line.dip.rank for line in lines if line.dip and line.dip.is_serious}:
-        presented.sort(key=lambda one: dips.get(one["key"], (True,)))
-    firsts: dict[tuple[str, str], int] = {}  # lines with one reason stay together, where the first of them is
-    ranked = sorted(
-        (order[one["place"]], not one["reason"], firsts.setdefault((one["place"], one["reason"]), index), index, one)
-        for index, one in enumerate(presented)
-    )
-    present = [line.owner for line in lines if line.after]
-    workloads = len(list(filter(is_workload, present)))
+    present = tuple(compress(owners, map(attrgetter("after"), lines)))
+    workloads = _count_workloads(present)
     table: WorkloadTable = {
-        "lines": list(map(itemgetter(-1), ranked[:_MAX_LINES])),
+        "lines": presented,
+        "folds": folded.folds,
         "is_forecast": facts.is_forecast,
         "workloads": workloads,
         "bare_pods": len(present) - workloads,
-        "omitted": len(ranked[_MAX_LINES:]),
+        "omitted": folded.omitted,
     }
     if state.cluster.objects.get("ResourceQuota") or state.cluster.objects.get("LimitRange"):
         table["policies"] = list_policies(state, lines)
     return table
+
+
+@lru_cache(maxsize=8)
+def _count_workloads(owners: tuple[ObjectKey, ...]) -> int:
+    """Return how many of the owners are no bare pods."""
+    return sum(map(is_workload, owners))
+
+
+def _find_fold(facts: TableFacts, line: WorkloadLine) -> tuple[Place, str]:
+    """Return the place and the reason that decide a line's fold."""
+    place, _, remarks, cause = _judge_line(facts, line)
+    return place, join_sentences(*remarks, cause.reason)
+
+
+def _judge_line(facts: TableFacts, line: WorkloadLine) -> tuple[Place, bool, tuple[str, ...], WorkloadCause]:
+    """Return a line's place, whether it has a problem, the remarks that precede its cause, and that cause."""
+    owner, after = line.owner, line.after
+    cause, refusal = facts.causes.get(owner, _NO_CAUSE), facts.refusals.get(owner, "")
+    place = Place.WORSE if refusal else Place.TROUBLED if cause.text and line.place is Place.WAITING else line.place
+    is_judged = facts.has_ended or facts.is_forecast
+    has_problem = place is Place.WORSE or bool(cause.text) or (is_judged and line.is_lacking)
+    if facts.hides_answers:
+        is_answer = place is Place.WORSE and after and not facts.is_at_rest
+        return _place_by_counts(line) if is_answer else place, has_problem and not is_answer, (), _NO_CAUSE
+    remark = describe_remark(line, is_forecast=facts.is_forecast)
+    block = refusal or ("" if cause.text and after and after.stranded else describe_block(line))  # else said twice
+    error = "" if cause.is_refusal else facts.errors.get(owner, "")
+    return place, has_problem, (error, remark, block), cause
+
+
+def _place_by_counts(line: WorkloadLine) -> Place:
+    """Return the place that a line's counts alone give it."""
+    if line.arrived or line.left or _describe_readiness(line.before) != _describe_readiness(line.after):
+        return Place.CHANGED
+    return Place.WAITING if line.is_lacking else Place.UNCHANGED
 
 
 def _present_line(
@@ -105,13 +143,7 @@ def _present_line(
     rules = list_rules(state, family, with_statuses=has_statuses) if family else [Rule(KIND, api_kind(owner[0]))]
     if family and selected:
         rules += read_selected_labels(family, selected)
-    cause, refusal = facts.causes.get(owner, _NO_CAUSE), facts.refusals.get(owner, "")
-    is_judged = facts.has_ended or facts.is_forecast
-    place = Place.WORSE if refusal else Place.TROUBLED if cause.text and line.place is Place.WAITING else line.place
-    remark = describe_remark(line, is_forecast=facts.is_forecast)
-    block = refusal or ("" if cause.text and after and after.stranded else describe_block(line))  # else said twice
-    error = "" if cause.is_refusal else facts.errors.get(owner, "")
-    remarks = () if facts.hides_answers else (error, remark, block)
+    place, has_problem, remarks, cause = _judge_line(facts, line)
     presented: TableLine = {
         "key": "/".join(owner),
         "label": labels[owner],
@@ -129,7 +161,7 @@ def _present_line(
         "left": line.left,
         "ending": line.ending,
         "pending": len(after.pending) if after else 0,
-        "has_problem": place is Place.WORSE or bool(cause.text) or (is_judged and line.is_lacking),
+        "has_problem": has_problem,
         "cause": join_sentences(*remarks, cause.text),
         "reason": join_sentences(*remarks, cause.reason),
         "details": "" if facts.hides_answers else describe_details(line),

@@ -55,8 +55,18 @@ class PolicyTag(TypedDict):
     is_full: bool  # whether the first of its amounts is used up
 
 
+class Fold(TypedDict):
+    """The lines with one place and reason, which the page may draw as one row."""
+
+    id: str
+    size: int  # all its lines
+    sent: int  # those in the table's `lines`
+    is_long: bool  # whether the page has to ask for all but its first lines
+
+
 class WorkloadTable(TypedDict):
-    lines: list[TableLine]  # by place, the most notable first. Those that may fold are neighbours
+    lines: list[TableLine]  # fold by fold
+    folds: list[Fold]  # by place, the most notable first
     is_forecast: bool
     workloads: int  # that are not gone, with or without a line
     bare_pods: int  # likewise

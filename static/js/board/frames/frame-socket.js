@@ -18,7 +18,7 @@ const STABLE_MS = 10_000; // a socket that closes sooner has failed, even if it 
 
 export class FrameSocket {
   /** @type {WebSocket | null} */ #socket = null;
-  /** @type {any} the last one of this view */ #frame = {};
+  /** @type {any} the base of the next frame */ #frame = {};
   #view = 0;
   #number = 0;
   #failures = 0;
@@ -40,11 +40,14 @@ export class FrameSocket {
     this.#socket.addEventListener('close', () => this.#reconnect());
   }
 
-  /** Ask for the frames of a view. @param {string} query @param {string} stamp of the page's frame, or "" to get one */
-  subscribe(query, stamp) {
+  /**
+   * Ask for the frames of a view.
+   * @param {string} query @param {string} stamp of the page's frame, or "" to get one @param {any} base the frame that `query` names
+   */
+  subscribe(query, stamp, base) {
     this.#view += 1;
     this.#number = 0;
-    this.#frame = {};
+    this.#frame = base;
     this.#send({ type: 'view', id: this.#view, query, stamp });
   }
 

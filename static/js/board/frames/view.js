@@ -1,6 +1,7 @@
 // @ts-check
 // What a dashboard page asks its frames to have. See dashboard/board/frames/forms.py.
 import { getAddress } from '../../address.js';
+import { findSelectedKey } from '../table/lines.js';
 
 const { dataset } = document.documentElement;
 
@@ -9,6 +10,15 @@ function namePage({ zones, diagram }) {
   if (zones) return 'board';
   if (diagram) return 'queue';
   return dataset.timeline ? 'lanes' : 'quiet';
+}
+
+/** Return the fields that ask for lines beyond the first of a long fold. @param {any} state */
+function describeUnfolding(state) {
+  /** @type {import('../table/types.js').Fold[]} */ const folds = state.table?.folds ?? [];
+  const long = folds.filter((fold) => fold.is_long);
+  const fields = long.filter(({ id }) => state.ui.openFolds?.includes(id)).map(({ id }) => ['fold', id]);
+  const line = long.length ? findSelectedKey(state) : '';
+  return line ? [...fields, ['line', line]] : fields;
 }
 
 /** @param {any} state */
@@ -26,5 +36,5 @@ export function describeView(state) {
     fields.push(['history', state.historyOf]);
     for (const lane of state.openHistoryLanes ?? []) fields.push(['history_open', lane]);
   }
-  return fields;
+  return [...fields, ...describeUnfolding(state)];
 }

@@ -172,20 +172,20 @@ export function listNamed({ lines, isOpen }, getName, room, rows) {
 }
 
 /** @param {FoldRow} fold @param {Line[]} named @param {(line: Line) => Name} getName @param {string} selected a line's key */
-export function buildFoldCells({ lines, isOpen }, named, getName, selected) {
+export function buildFoldCells({ lines, size, isOpen }, named, getName, selected) {
   const [{ place, reason }] = lines;
   const toggle = buildItem(
     'rowheader',
     { 'aria-expanded': String(isOpen) },
     icon(isOpen ? 'down' : 'right', 'icon-s'),
-    `${count(lines.length)} ${FOLD_LABELS[place]}`,
+    `${count(size)} ${FOLD_LABELS[place]}`,
   );
   const names = named.flatMap((line) => {
     const figure = getFigure(line) && h('strong', {}, ` ${getFigure(line)}`);
     const colours = listColours(line).filter(Boolean);
     return [buildName('gridcell', line, shortenName(getName(line)), line.key === selected, colours, figure), ' '];
   });
-  const rest = isOpen ? 0 : lines.length - named.length;
+  const rest = isOpen ? 0 : size - named.length;
   const more = rest > 0 && h('small', { role: 'gridcell' }, `+${count(rest)}`, buildHiddenText(' more'));
   const cause = !isOpen && reason && h('p', { role: 'gridcell' }, sentence(reason), ' ');
   const cells = h('td', { role: 'none', class: 'workload-names' }, h('div', {}, names, more), cause || null);

@@ -1,7 +1,7 @@
 // @ts-check
-// Turns the table's lines into its rows: lines with the same place and reason may fold into one row of names. Pure.
+// Turns the table into rows. A fold is one row of names, unless it is short and there is room for its lines. Pure.
 
-/** @import {FoldRow, Line, Place, Row} from './types.js' */
+/** @import {FoldRow, Line, Place, Row, Table} from './types.js' */
 
 export const MOST_LINES = 6; // a longer group is always folded, and a table up to this length shows all rules
 const [LINE, CAUSE] = [25, 17]; // px, as in workload-table.css
@@ -17,9 +17,6 @@ export const FOLD_LABELS = {
 };
 
 /** @param {Line} line */
-const identifyFold = ({ place, reason }) => `${place} ${reason}`;
-
-/** @param {Line} line */
 const buildLineRow = (line) => ({ id: line.key, line });
 
 /** Return the px that a row takes if nothing wraps. @param {Row} row @param {boolean} isNarrow */
@@ -29,15 +26,10 @@ export function estimateHeight(row, isNarrow) {
   return isNarrow ? 2 * height + ('line' in row && row.line.rules.length ? CAUSE : 0) : height;
 }
 
-/** @param {Line[]} lines @returns {FoldRow[]} */
-function groupLines(lines) {
-  /** @type {FoldRow[]} */ const groups = [];
-  for (const line of lines) {
-    const [id, last] = [identifyFold(line), groups.at(-1)];
-    if (last?.id === id) last.lines.push(line);
-    else groups.push({ id, lines: [line], isOpen: false });
-  }
-  return groups;
+/** @param {Table} table @returns {FoldRow[]} */
+function listGroups({ lines, folds }) {
+  let end = 0;
+  return folds.map(({ id, size, sent }) => ({ id, size, lines: lines.slice(end, end += sent), isOpen: false }));
 }
 
 /**
@@ -46,7 +38,7 @@ function groupLines(lines) {
  * @param {FoldRow[]} groups @param {number} room in px @param {boolean} isNarrow
  */
 function chooseFolds(groups, room, isNarrow) {
-  const folds = new Set(groups.filter(({ lines }) => lines.length > MOST_LINES));
+  const folds = new Set(groups.filter(({ size }) => size > MOST_LINES));
   const isShort = groups.reduce((total, { lines }) => total + lines.length, 0) <= MOST_LINES;
   const saysMore = (/** @type {Line} */ line) => line.rules.length || line.subsets.length || line.cause;
   /** @param {FoldRow} group */
@@ -66,16 +58,16 @@ function chooseFolds(groups, room, isNarrow) {
 
 /**
  * Return the rows. An open fold is followed by its lines, and a closed one by its selected line.
- * @param {Line[]} lines
- * @param {{room: number, isNarrow: boolean, opened: Set<string>, selected: string}} options `selected` is a line's key
+ * @param {Table} table
+ * @param {{room: number, isNarrow: boolean, opened: string[], selected: string}} options `selected` is a line's key
  * @returns {Row[]}
  */
-export function arrangeRows(lines, { room, isNarrow, opened, selected }) {
-  const groups = groupLines(lines);
+export function arrangeRows(table, { room, isNarrow, opened, selected }) {
+  const groups = listGroups(table);
   const folds = chooseFolds(groups, room, isNarrow);
   return groups.flatMap((group) => {
     if (!folds.has(group)) return /** @type {Row[]} */ (group.lines.map(buildLineRow));
-    const isOpen = opened.has(group.id);
+    const isOpen = opened.includes(group.id);
     return [{ ...group, isOpen }, ...group.lines.filter(({ key }) => isOpen || key === selected).map(buildLineRow)];
   });
 }

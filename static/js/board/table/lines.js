@@ -1,39 +1,18 @@
 // @ts-check
-// Reads the lines of a frame's table: which may be shown, their names, and what each selects. Pure.
+// Reads the lines of a frame's table: their names, and what each selects. Pure.
 import { count, plural } from '../../format.js';
 
-/** @import {Line, Name, Place, Table} from './types.js' */
-
-/** @type {Place[]} */
-const PLACES = ['worse', 'changed', 'troubled', 'waiting', 'gone', 'unchanged'];
-
-/** Return the place that a line's counts give it. @param {Line} line @returns {Place} */
-function placeByCounts({ before, after, arrived, left, pending }) {
-  if (arrived || left || before !== after) return 'changed';
-  const [ready, desired] = after.split('/');
-  return pending || ready !== desired ? 'waiting' : 'unchanged';
-}
-
-/** Until the run rests, a warning may come from its forecast or from a dry run. @param {Line} line @param {boolean} isAtRest @returns {Line} */
-function removeAnswer(line, isAtRest) {
-  const blank = { ...line, cause: '', reason: '', details: '' };
-  return line.has_problem && line.after && !isAtRest
-    ? { ...blank, has_problem: false, place: placeByCounts(line) }
-    : blank;
-}
-
-/** @param {Line} a @param {Line} b */
-const compareLines = (a, b) =>
-  PLACES.indexOf(a.place) - PLACES.indexOf(b.place) || (`${a.label} ${a.key}` < `${b.label} ${b.key}` ? -1 : 1);
-
-/** Return the table for Hide answers, or null if it is a forecast. @param {Table | null} table @param {boolean} isAtRest @returns {Table | null} */
-export function removeAnswers(table, isAtRest) {
-  if (!table || table.is_forecast) return null;
-  return { ...table, lines: table.lines.map((line) => removeAnswer(line, isAtRest)).sort(compareLines) };
-}
+/** @import {Line, Name, Table} from './types.js' */
 
 /** Return the board's selection for a line. @param {Line} line */
 export const getSelection = ({ key }) => (key.startsWith('Pod/') ? `pod:${key.slice(4)}` : `workload:${key}`);
+
+/** Return the key of the line that a selection stands for, or "". A pod stands for its workload, once that is known. @param {any} state */
+export function findSelectedKey({ selection, ui: { selected = '' } }) {
+  if (selected.startsWith('workload:')) return selected.slice('workload:'.length);
+  const owner = selection?.selected === selected ? selection.workload : '';
+  return owner || (selected.startsWith('pod:') ? `Pod/${selected.slice('pod:'.length)}` : '');
+}
 
 /**
  * Return the key of the selected pod, or of the selected workload's waiting one, or "". A forecast's pods may not exist yet.

@@ -7,7 +7,7 @@ import { isDockOpen, showsPicture } from '../../shown-cycle.js';
 import { isPlaying } from '../../swap.js';
 import { buildFoldCells, buildHeadings, buildLineCells, buildPolicies, listNamed } from './cells.js';
 import { arrangeRows, estimateHeight, MOST_LINES } from './folds.js';
-import { describeCounts, getSelection, nameLines, removeAnswers } from './lines.js';
+import { describeCounts, getSelection, nameLines } from './lines.js';
 import { ITEM, TableBody } from './table-body.js';
 import { divideWidth } from './widths.js';
 
@@ -36,7 +36,8 @@ function chooseClaim(state, hasSelectedLine) {
 class WorkloadTable extends HTMLElement {
   /** @type {Table | null} */ table = null;
   /** @type {Map<string, Name>} */ names = new Map();
-  /** @type {Set<string>} the folds that the user has opened */ opened = new Set();
+  /** @type {string[]} the folds that the user has opened */ opened = [];
+  /** @type {import('../../store.js').Store | null} */ store = null;
   /** @type {WeakMap<Element, string>} what each row shows */ painted = new WeakMap();
   /** @type {import('../../stepper.js').Stepper | null} */ stepper = null;
   /** @type {unknown[]} */ inputs = [];
@@ -45,6 +46,7 @@ class WorkloadTable extends HTMLElement {
   /** The px that the folds were chosen for. A selection's dock folds nothing, or a click would move its own line. */
   room = 0;
   /** The key of the selected line, or of the selected pod's. */ selected = '';
+  /** The same, if the table has that line. */ revealed = '';
   hasSelection = false;
   isPlaying = false;
   nameRows = 1;
@@ -67,29 +69,32 @@ class WorkloadTable extends HTMLElement {
 
   /** @param {import('../../store.js').Store} store @param {{stepper: import('../../stepper.js').Stepper}} room */
   start(store, { stepper }) {
+    this.store = store;
     this.stepper = stepper;
     store.addEventListener('painted', () => this.fit());
   }
 
   /** @param {any} state */
   update(state) {
-    const { table, cluster, hidesAnswers, selection, ui: { selected = '' } } = state;
+    const { hidesAnswers, is_hidden: isHidden, selection, ui: { selected = '' } } = state;
+    const table = hidesAnswers && !isHidden ? null : state.table;
     const owner = selection?.selected === selected ? selection.workload : '';
-    const inputs = [table, hidesAnswers, cluster.is_at_rest, selected, owner];
+    const inputs = [table, selected, owner];
     const isNew = inputs.some((input, at) => input !== this.inputs[at]);
     this.inputs = inputs;
-    if (isNew) this.table = hidesAnswers ? removeAnswers(table, cluster.is_at_rest) : table;
+    this.table = table;
     const line = selected && this.table?.lines.find((one) => getSelection(one) === selected);
     this.isPlaying = isPlaying(state);
     setProps(this, { 'data-claim': chooseClaim(state, Boolean(line)) });
     if (!isNew) return;
-    const before = this.selected;
+    const before = this.revealed;
     this.selected = line ? line.key : owner;
     this.hasSelection = Boolean(selected);
     this.names = nameLines(this.table?.lines ?? []);
     if (!this.size.width) this.measure();
     this.draw();
-    if (this.selected === before) return;
+    this.revealed = this.names.has(this.selected) ? this.selected : ''; // its line may come with the next frame
+    if (this.revealed === before) return;
     const name = this.body.reveal(this.selected)?.querySelector(ITEM);
     // Its fold may be out of view now.
     if (name instanceof HTMLElement && this.contains(document.activeElement)) name.focus({ preventScroll: true });
@@ -133,7 +138,7 @@ class WorkloadTable extends HTMLElement {
     const hasDips = Boolean(table?.lines.some(({ dip }) => dip));
     this.widths = divideWidth(size.width, heading, this.names.values(), isForecast, hasDips);
     const { isNarrow, name, ready } = this.widths;
-    const rows = arrangeRows(table?.lines ?? [], { room: this.room, isNarrow, opened, selected });
+    const rows = table ? arrangeRows(table, { room: this.room, isNarrow, opened, selected }) : [];
     this.nameRows = this.countNameRows(rows);
     setProps(this, {
       'data-narrow': isNarrow,
@@ -201,7 +206,7 @@ class WorkloadTable extends HTMLElement {
     const marks = named.map(({ key }) => key === this.selected);
     return {
       props: { class: 'workload-fold', 'data-problem': hasProblem },
-      inputs: [fold.lines.length, fold.isOpen, named, named.map(this.getName), marks],
+      inputs: [fold.size, fold.isOpen, named, named.map(this.getName), marks],
       build: () => buildFoldCells(fold, named, this.getName, this.selected),
     };
   }
@@ -218,7 +223,8 @@ class WorkloadTable extends HTMLElement {
     }
     const row = this.body.findRow(target);
     if (!row || 'line' in row || target.closest('[data-select]')) return;
-    if (!this.opened.delete(row.id)) this.opened.add(row.id);
+    this.opened = row.isOpen ? this.opened.filter((id) => id !== row.id) : [...this.opened, row.id];
+    this.store?.dispatch({ type: 'ui', ui: { openFolds: this.opened } });
     const element = target.closest('tr');
     this.draw();
     if (row.isOpen || !element) return;

@@ -34,7 +34,10 @@ def test_a_page_comes_with_its_whole_frame(admin_client, cluster, page, path):
     html, frame = admin_client.get(path).text, fetch(admin_client, page=page, path=path)
     assert frame.pop("status") in html
     assert frame.pop("edits") in html
-    assert json.loads(re.search(r'id="frame"[^>]*>(.*?)</script>', html)[1]) == frame
+    embedded = json.loads(re.search(r'id="frame"[^>]*>(.*?)</script>', html)[1])
+    assert embedded == frame | {"id": embedded["id"]}
+    changes = admin_client.get("/c/demo/frame.json", {"page": page, "path": path, "base": embedded["id"]}).json()
+    assert changes["parts"].keys() == {"id", "status", "edits"}
 
 
 def test_back_is_one_request(admin_client, cluster):

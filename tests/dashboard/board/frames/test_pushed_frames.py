@@ -30,6 +30,7 @@ from scheduler.models import Cluster
 from scheduler.models.access import Ownership
 from scheduler.services.writing.notifications import group_of
 from scheduler.store.visibility import are_values_hidden
+from scripts.support.frame_changes import apply_patch
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster
 from tests.services import run_redis
@@ -77,14 +78,16 @@ async def take(browser):
 @pytest.mark.parametrize(("most_rows", "part", "mark"), [(12, "stage", '"bar"'), (2, "picture", "data-node=")])
 async def test_a_frame_carries_only_the_nodes_that_changed(cluster, monkeypatch, most_rows, part, mark):
     monkeypatch.setattr("dashboard.board.stage.start.MAX_SMALL_NODES", most_rows)
+    monkeypatch.setattr("dashboard.board.frames.changes._MIN_PATCHED_BYTES", 100)
     browser = await subscribe()
     first = await take(browser)
     current = await subscribe(stamp=first["parts"]["stamp"])
     await sync_to_async(services.nodes_cordon)(cluster.pk, ["node-1"])
     second = await take(browser)
     assert not {"zones", "pod_counts", "lanes"} & second["parts"].keys()
-    assert json.dumps(second["parts"][part]["nodes"]).count(mark) == 1
-    assert (await current.hear())["parts"]["key"] == second["parts"]["key"]
+    assert json.dumps(second["patches"][part]["patches"]["nodes"]).count(mark) <= 1
+    assert apply_patch(first["parts"], second) == (whole := (await current.hear())["parts"])
+    assert whole[part]["nodes"] != first["parts"][part]["nodes"]
     assert await current.hear() == {"type": "sent", "view": 1, "number": 1}
     for socket in (browser, current):
         await socket.leave()
@@ -291,7 +294,7 @@ def delaying(monkeypatch):
 
     def present(presenter, stamp):
         frames.append(bool(load._clusters_behind))
-        return {"stamp": stamp, "cluster": {"seq": presenter.cluster.seq}}
+        return {"stamp": stamp, "cluster_id": presenter.cluster.pk, "cluster": {"seq": presenter.cluster.seq}}
 
     monkeypatch.setattr(FramePresenter, "present", present)
     monkeypatch.setattr("dashboard.board.feed.FRAMES_PER_SECOND", 1000)

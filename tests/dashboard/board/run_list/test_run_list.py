@@ -104,8 +104,8 @@ def test_a_frame_has_the_entries_around_its_event_and_a_push_only_those_that_cha
     past = fetch_list(admin_client, at=seqs[1])
     assert (past["earlier"], past["later"], past["entries"][1]["id"]) == (0, 8, past["current"])
     services.cycle_step(cluster.pk)
-    *kept, added = diff_frames(before, fetch_frame(admin_client, "demo"))["parts"]["run_list"]["entries"]
-    assert (kept, added["text"]) == (list(range(1, 32)), "`p0`")
+    kept, added = diff_frames(before, fetch_frame(admin_client, "demo"))["patches"]["run_list"]["patches"]["entries"]
+    assert (kept, added["new"]["text"]) == ([1, 32], "`p0`")
 
 
 def test_gates_claims_and_a_waiting_drain_have_entries(admin_client):

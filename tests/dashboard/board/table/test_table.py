@@ -179,13 +179,13 @@ def test_a_step_builds_and_sends_only_the_line_of_its_workload(admin_client, mon
     before, built, present = fetch(admin_client), [], presenters._present_line
     monkeypatch.setattr(presenters, "_present_line", lambda *given: built.append(given[1].owner[0]) or present(*given))
     services.take_step(cluster.pk)
-    sent = diff_frames(before, fetch(admin_client))["parts"]["table"]["lines"]
+    sent = diff_frames(before, fetch(admin_client))["patches"]["table"]["patches"]["lines"]
     assert "Deployment" not in built
-    assert [line["arrived"] for line in sent if isinstance(line, dict)] == [1]
+    assert [piece["new"]["arrived"] for piece in sent if "new" in piece] == [1]
 
 
 def test_lines_beyond_the_limit_are_counted_and_problems_come_first(admin_client, monkeypatch):
-    monkeypatch.setattr(presenters, "_MAX_LINES", 1)
+    monkeypatch.setattr("dashboard.board.table.folds._MAX_LINES", 1)
     create_cluster(a_pod("a", nodeName="node-0"), a_pod("z", cpu="99"))
     table = fetch(admin_client)["table"]
     assert ([line["label"] for line in table["lines"]], table["omitted"]) == (["z"], 1)
