@@ -40,10 +40,12 @@ class PodiumAdminSite(AdminSite):
         return super().admin_view(view_with_cluster, cacheable)
 
     def get_urls(self) -> list[Any]:
-        """Return the admin URLs without Django's unused `view_on_site` redirect, which would reveal any
-        object's URL.
+        """Return the admin URLs without the pages for one's own password, which the dashboard has for every user.
+
+        Django's unused `view_on_site` redirect goes too, as it would reveal any object's URL.
         """
-        return [url for url in super().get_urls() if getattr(url, "name", "") != "view_on_site"]
+        omitted = "view_on_site", "password_change", "password_change_done"
+        return [url for url in super().get_urls() if getattr(url, "name", "") not in omitted]
 
     @method_decorator(never_cache)
     @login_not_required

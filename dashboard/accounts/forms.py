@@ -1,10 +1,11 @@
-"""The login form, which limits guessing, and the form for a new API token."""
+"""The forms for logging in and for changing one's password, which limit guessing, and that for a new API token."""
 
 import math
 from typing import Any
 
 from django import forms
-from django.contrib.auth.forms import AuthenticationForm
+from django.contrib.auth.forms import AuthenticationForm, PasswordChangeForm
+from django.contrib.auth.password_validation import password_validators_help_texts
 from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
 
 from dashboard.accounts.throttling import WINDOW_SECONDS, Attempt
@@ -36,6 +37,25 @@ class LoginForm(AuthenticationForm):
         cleaned: dict[str, Any] = super().clean()
         attempt.record_success()
         return cleaned
+
+
+class OwnPasswordForm(PasswordChangeForm):
+    """Django's form, in which a wrong old password counts as a failed login from `address`."""
+
+    def __init__(self, *args: Any, address: str, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self._attempt = Attempt(address, self.user.get_username())
+        self.fields["new_password2"].label, self.fields["new_password2"].help_text = "Confirm password", ""
+        self.fields["new_password1"].help_text = " ".join(password_validators_help_texts())
+        for field in self.fields.values():
+            field.widget.attrs["class"] = "input"
+
+    def clean_old_password(self) -> str:
+        if not self._attempt.count_and_check():
+            raise ValidationError(TOO_MANY)
+        password = super().clean_old_password()
+        self._attempt.record_success()
+        return password
 
 
 class TokenForm(forms.Form):

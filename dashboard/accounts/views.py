@@ -1,4 +1,4 @@
-"""Logging in with a password, a link or OIDC, logging out, and managing one's API tokens."""
+"""Logging in with a password, a link or OIDC, logging out, and managing one's password and API tokens."""
 
 from datetime import timedelta
 from typing import Any
@@ -7,15 +7,17 @@ from django.conf import settings
 from django.contrib import auth, messages
 from django.contrib.auth.decorators import login_not_required, login_required
 from django.contrib.auth.models import User
-from django.contrib.auth.views import LoginView, LogoutView
+from django.contrib.auth.views import LoginView, LogoutView, PasswordChangeView
+from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
+from django.urls import reverse_lazy
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_http_methods, require_POST
 
 from dashboard.access import may_read_imported
 from dashboard.accounts import oidc
-from dashboard.accounts.forms import LoginForm, TokenForm
+from dashboard.accounts.forms import LoginForm, OwnPasswordForm, TokenForm
 from dashboard.common.views import paginate_rows, show
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.manifests.demo import DEMO_NAME
@@ -138,6 +140,34 @@ def _leave_provider(request: HttpRequest, id_token: str) -> HttpResponse:
     if not address:
         return redirect("home")
     return show(request, "accounts/logged_out.html", "", address=address)
+
+
+class _OwnPasswordView(PasswordChangeView):
+    form_class = OwnPasswordForm
+    success_url = reverse_lazy("home")
+
+    def form_valid(self, form: OwnPasswordForm) -> HttpResponse:
+        messages.success(self.request, "Changed your password, and logged out your other sessions.")
+        return super().form_valid(form)
+
+    def get_form_kwargs(self) -> dict[str, Any]:
+        return super().get_form_kwargs() | {"address": self.request.META.get("REMOTE_ADDR") or ""}
+
+    def render_to_response(self, context: dict[str, Any], **_: Any) -> HttpResponse:
+        response = show(self.request, "accounts/password.html", "", form=context["form"])
+        response.status_code = 400 if context["form"].errors else 200
+        return response
+
+
+@never_cache
+@login_required
+@require_http_methods(["GET", "HEAD", "POST"])
+def change_password(request: HttpRequest) -> HttpResponseBase:
+    """Let any user who has a password change it."""
+    assert isinstance(request.user, User)
+    if not request.user.has_usable_password():
+        raise PermissionDenied("Your account has no password in Podium.")
+    return _OwnPasswordView.as_view()(request)
 
 
 @never_cache

@@ -56,7 +56,7 @@ def test_changing_a_password_holds_no_connection(connected, client):
     user = create_user(connected)
     client.force_login(user)
     own = {"old_password": RIGHT, "new_password1": NEW, "new_password2": NEW}
-    assert client.post(reverse("admin:password_change"), own).status_code == 302
+    assert client.post(reverse("password-change"), own).status_code == 302
     anybodys = {"password1": RIGHT, "password2": RIGHT}
     assert client.post(reverse("admin:auth_user_password_change", args=[user.pk]), anybodys).status_code == 302
     assert connected == [False] * 3

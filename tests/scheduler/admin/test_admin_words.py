@@ -80,8 +80,6 @@ def test_faults_of_a_user_are_named_and_the_history_tells_the_edit(admin_client,
     asked = {"username": admin_user.username, "usable_password": "true", "password1": "a", "password2": "b"}
     refused = admin_client.post("/admin/auth/user/add/", asked).content.decode()
     assert "Correct these fields: Username, Confirm password." in refused
-    refused = admin_client.post("/admin/password_change/", {"old_password": "x"}).content.decode()
-    assert "Correct these fields: Old password, New password, New password confirmation." in refused
     admin_client.post("/admin/auth/group/add/", {"name": "team"})
     told = said(admin_client, f"/admin/auth/group/{Group.objects.get(name='team').pk}/history/")
     assert "1 edit in the admin, newest first." in told
