@@ -14,6 +14,7 @@ from dashboard.access import mask_for_request
 from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.downloads import TYPES, download, file_stem, write_csv
 from dashboard.common.formatting import format_timestamp
+from dashboard.common.links import get_object_url
 from dashboard.common.views import (
     PageNotFound,
     cluster_view,
@@ -40,6 +41,7 @@ from dashboard.pods.presenters.rows import locate_attempt, place_attempt
 from dashboard.pods.presenters.story import load_pod_life
 from dashboard.pods.presenters.waits import describe_wait
 from scheduler import store
+from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.manifests.sensitive import mask_values
@@ -75,6 +77,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         **_build_attempt_context(cluster, row.key, one.records, shown, life.picture),
         row=row,
         one=one,
+        owner_url=_locate_owner(cluster, row),
         has_rows=is_forecast or one.found is not None,
         may_reschedule=_may_reschedule(one),
         is_rescheduled=is_forecast,
@@ -98,6 +101,15 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         later=find_finished_record(cluster.pk, shown) if shown is not None and not shown.finished_seq else None,
         changed_since=shown is not None and _changed_since(cluster, row.key, shown),
     )
+
+
+def _locate_owner(cluster: Cluster, row: Pod) -> str:
+    """Return the address of the page of the pod's top-level owner, or "" if it has none."""
+    with store.reading(cluster.pk, cluster.seq) as state:
+        owner = find_top_owner(state, row.object_key)
+    if owner[0] != "Pod":
+        return get_object_url(cluster, owner)
+    return get_object_url(cluster, ("Node", "", row.node_name)) if row.owner and row.node_name else ""  # a static pod
 
 
 def _show_deleted_pod(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse | None:

@@ -49,6 +49,13 @@ def read_messages(response):
     return html.unescape(" ".join(map(str, response.context["messages"])))
 
 
+def test_a_pods_page_links_to_its_node_and_to_the_page_of_its_owner(browser):
+    (row,) = create(*running(deployment("web", 1), "a1")).pods
+    facts = browser.get(f"/c/c/pods/default/{row.name}/").text.partition('id="p-facts"')[2].partition("</div>")[0]
+    assert 'href="/c/c/nodes/a1/"' in facts
+    assert f'href="{WEB}">{row.owner}</a>' in facts
+
+
 def test_the_list_links_every_workload_and_starts_with_the_unhealthy(browser):
     short = running(deployment("zebra", 2), "a1")
     create(*build_web("a1"), *short, deployment("yak", 1), *build_operated("data", "b1"), pod("bare", "a1"))
