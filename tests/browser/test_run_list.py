@@ -57,6 +57,13 @@ def test_the_tour_ends_on_its_nodes_and_each_entry_leads_to_its_steps(visit, wri
     expect(page.locator("run-list").get_by_role("button", name="earlier")).to_be_visible()
 
 
+def test_a_long_name_gives_way_to_what_happened(visit, writer):
+    cluster = elsewhere(lambda: a_cluster(1, 0, 0, "demo", more=[a_pod("a-long-name-" * 5 + "end", cpu="99")]))
+    elsewhere(finish, cluster)
+    words = open_board(visit, "demo").locator("run-list li > button > :first-child", has_text="found no node")
+    assert words.evaluate("(line) => line.scrollWidth <= line.clientWidth")
+
+
 def test_a_run_has_its_edit_in_the_headline_and_the_edit_its_table(visit, writer):
     cluster = elsewhere(a_cluster, 1, 0, 1, "demo")
     elsewhere(store_unchecked, cluster.pk, [a_pod("huge", cpu="9", priority=1), a_pod("small")])

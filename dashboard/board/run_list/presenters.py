@@ -1,10 +1,10 @@
 """Selects the entries of the run's list around the shown event, and adds the edits' titles and a client's refusals."""
 
 from bisect import bisect_right
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from dashboard.board.run_list.schemas import EntryWords, ListEntry, RunListView
-from dashboard.board.run_list.wording import describe_tally
+from dashboard.board.run_list.wording import describe_tally, find_namesakes
 from dashboard.common.formatting import format_clock
 from scheduler import store
 from scheduler.analysis.lives.facts import Fact, Kind
@@ -64,7 +64,8 @@ def _select_entries(
     start, end = min(start, first), start + 2 * _AROUND  # the page keeps the chapter's edit in view
     shown = entries[start:end]
     node_names = load_node_names(cluster.pk, lives.seq)
-    listed = [_present_entry(entry, seq, lives.start_us, node_names) for entry in shown]
+    namesakes = find_namesakes(entry.tallies[-1] for entry in shown)
+    listed = [_present_entry(entry, seq, lives.start_us, node_names, namesakes) for entry in shown]
     _mark_meanwhile(shown, listed)
     is_cut = lives.first_seq > get_snapshot_seq(cluster) or store.pruned_seq(cluster.pk)
     view: RunListView = {
@@ -81,7 +82,7 @@ def _select_entries(
         tally = entries[current].tallies[bisect_right(entries[current].seqs, seq) - 1]
         latest_seq, is_heading = tally.recent[-1].seq, tally.recent[-1].kind in (Kind.EDIT, Kind.PERIOD)
         view["current"], view["chapter_seq"] = listed[current - start]["id"], entries[first].seqs[0]
-        view["sentence"] = "" if is_heading else describe_tally(tally, node_names).sentence
+        view["sentence"] = "" if is_heading else describe_tally(tally, node_names, namesakes).sentence
     commands = {
         one["id"]: run_list.find_parts(one["seq"])
         for entry, one in zip(shown, listed, strict=True)
@@ -92,16 +93,18 @@ def _select_entries(
     return view, commands
 
 
-def _present_entry(entry: Entry, seq: int, start_us: int, node_names: Mapping[str, str]) -> ListEntry:
+def _present_entry(
+    entry: Entry, seq: int, start_us: int, node_names: Mapping[str, str], namesakes: Collection[str]
+) -> ListEntry:
     """Return an entry for the frame. Its words cover all its facts, and `seq` is the shown event.
 
-    `start_us` is the cluster's start, and `node_names` has the nodes' short names.
+    `start_us` is the cluster's start. `node_names` and `namesakes` are those of `describe_tally`.
     """
     seqs, tally, first = entry.seqs, entry.tallies[-1], entry.tallies[0].recent[0]
     words = (
         _describe_heading(first, start_us)
         if first.kind in (Kind.EDIT, Kind.PERIOD)
-        else describe_tally(tally, node_names)
+        else describe_tally(tally, node_names, namesakes)
     )
     presented: ListEntry = {
         "id": f"{first.kind} {first.seq}",

@@ -3,7 +3,8 @@
 A fact's *subject* is the pod or other object that it is about, and its *owner* is that one's top-level owner.
 """
 
-from collections.abc import Callable, Mapping
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
 from functools import lru_cache, partial
 
@@ -14,7 +15,8 @@ from scheduler.analysis.lives.facts import Kind
 from scheduler.analysis.lives.records import Life
 from scheduler.analysis.lives.run_list import Tally
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, count, join_words, list_some
+from scheduler.engine.formatting import age, count, format_name, join_words, list_some
+from scheduler.engine.objects import ObjectKey
 from scheduler.reports.short_names import add_node_names
 from scheduler.services.edits.changed_fields import make_plain
 
@@ -23,37 +25,61 @@ _MAX_SHARES = 6
 _PAST_ACTIONS = {"patch": "changed", "update": "changed", "delete": "deleted", "skip": "skipped"}
 
 
-def describe_tally(tally: Tally, node_names: Mapping[str, str] | None = None) -> EntryWords:
+def find_namesakes(tallies: Iterable[Tally]) -> set[str]:
+    """Return the names that owners of different namespaces have in these entries."""
+    owners = {owner[1:] for tally in tallies for owner in _list_named_owners(tally) if owner[1]}
+    return {name for name, uses in Counter(name for _, name in owners).items() if uses > 1}
+
+
+def _list_named_owners(tally: Tally) -> list[ObjectKey]:
+    last = tally.recent[-1]
+    return [last.owner, last.detail[0].owner] if last.kind is Kind.PREEMPTS and last.detail else [last.owner]
+
+
+def describe_tally(
+    tally: Tally, node_names: Mapping[str, str] | None = None, namesakes: Collection[str] = ()
+) -> EntryWords:
     """Return the words of an entry, according to the kind of its facts. `node_names` has the nodes' short names.
 
-    They are cached, except for a gap in a mirror's observation, which is the only fact that can change.
+    An entry that has one of the `namesakes` gives namespaces too.
+    The words are cached, except for a gap in a mirror's observation, which is the only fact that can change.
     """
     last, names = tally.recent[-1], node_names or {}
     if last.kind is Kind.GAP:
         return _describe_gap(tally)
     is_about_node = last.kind in (Kind.NODE_ADDED, Kind.NODE_DELETED) or last.owner[0] == "Node"
     node = last.node or (str(last.subject).rpartition("/")[2] if is_about_node else "")
-    return _describe_fixed_tally(tally, node and (names.get(node) or add_node_names(names, [node])[node]))
+    has_namesake = bool(namesakes) and any(owner[2] in namesakes for owner in _list_named_owners(tally))
+    return _describe_fixed_tally(tally, node and (names.get(node) or add_node_names(names, [node])[node]), has_namesake)
 
 
 @lru_cache(maxsize=256)  # the entries of a few pages; a step changes one or two
-def _describe_fixed_tally(tally: Tally, short_name: str) -> EntryWords:
+def _describe_fixed_tally(tally: Tally, short_name: str, has_namesake: bool) -> EntryWords:
     """Return the words of an entry that is no gap, cached.
 
     `short_name`, unless it is "", replaces the name of the last fact's node, or else of its subject.
+    With `has_namesake`, the name of its owner becomes `namespace/name`, and its other names follow that.
     """
     last = tally.recent[-1]
+    if has_namesake:
+        last = replace(last, owner=(*last.owner[:2], format_name(last.owner)))
+    if short_name and not tally.turns:
+        last = replace(last, node=short_name) if last.node else replace(last, subject=short_name)
+    tally = tally._replace(recent=(*tally.recent[:-1], last))
     if tally.turns:
         return describe_turns(tally, tally.turns, _name_owner(tally, tally.turns.came))
-    if short_name:
-        last = replace(last, node=short_name) if last.node else replace(last, subject=short_name)
-    return _DESCRIBERS.get(last.kind, _describe_other)(tally._replace(recent=(*tally.recent[:-1], last)))
+    return _DESCRIBERS.get(last.kind, _describe_other)(tally)
+
+
+def _shorten_key(tally: Tally, key: str) -> str:
+    """Return `namespace/name` as the entry shows it: with the namespace only if the owner's name has one."""
+    return make_plain(key if "/" in tally.recent[-1].owner[2] else key.rpartition("/")[2])
 
 
 def _name_last_subject(tally: Tally) -> str:
-    """Return the name of the last fact's subject, without its namespace."""
+    """Return the name of the last fact's subject."""
     subject = tally.recent[-1].subject
-    return make_plain((subject.key if isinstance(subject, Life) else subject).rpartition("/")[2])
+    return _shorten_key(tally, subject.key if isinstance(subject, Life) else subject)
 
 
 def _name_subjects(tally: Tally, noun: str) -> str:
@@ -126,9 +152,9 @@ def _describe_preemption(tally: Tally) -> EntryWords:
     victims = named = count(tally.victims, "pod")
     if tally.facts == len(tally.recent):
         owners = {victim.owner for fact in tally.recent for victim in fact.detail}
-        owner = make_plain(last[0].owner[2])
+        owner = _shorten_key(tally, format_name(last[0].owner))
         if tally.victims == 1:
-            victims, named = owner, f"`{make_plain(last[0].key.partition('/')[2])}`"
+            victims, named = owner, f"`{_shorten_key(tally, last[0].key)}`"
         elif len(owners) == 1:
             victims, named = f"{owner} ×{tally.victims:,}", f"{named} of `{owner}`"
     text, sentence = f"{pods} {_inflect(tally, 'preempts', 'preempt')}", f"{subject} preempted {named}"
