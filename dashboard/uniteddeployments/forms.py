@@ -15,6 +15,7 @@ from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDU
 from scheduler.engine.uniteddeployment.defaulting import apply_defaults
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.form_wording import describe_fault, locate_fault
+from scheduler.manifests.subset_wording import explain_conflict
 
 STRATEGIES = ("Fixed", "Adaptive", "Reserve")
 SUBSET_FIELDS = {"replicas": "replicas", "min": "minReplicas", "max": "maxReplicas"}
@@ -106,7 +107,10 @@ def build_error_recorder(fields: Mapping[str, Field]) -> Callable[[str, str], No
 def attach_errors(made: DesiredSpec, faults: Iterable[Invalid]) -> None:
     for error in faults:
         name = _find_form_field(error.path, made.manifest)
-        if name in made.fields:
+        if conflict := explain_conflict(error, _get_subsets(made.manifest)):
+            if conflict.text not in made.faults:
+                made.faults.append(conflict.text)
+        elif name in made.fields:
             is_whole_value = name.partition(".")[0] in ("image", "partition")
             text = describe_fault(error) if is_whole_value else locate_fault(error)
             made.fields[name].error = made.fields[name].error or text

@@ -7,11 +7,9 @@ from typing import Any
 from scheduler.admin.columns import ListRows, set_or_drop, shown
 from scheduler.admin.rows import Column, Row, RowsWidget, build_row_error
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import list_some
-from scheduler.engine.uniteddeployment.validation.numbers import MIXED_COUNTS
-from scheduler.engine.uniteddeployment.validation.subsets import ADAPTIVE_REPLICAS
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.paths import list_mappings
+from scheduler.manifests.subset_wording import explain_conflict
 
 Subset = dict[str, Any]
 NUMBERS = ("replicas", "minReplicas", "maxReplicas")
@@ -59,18 +57,12 @@ class SubsetRows(ListRows):
 
 
 def mark_count_conflict(widget: RowsWidget, rows: Sequence[Row], fault: Invalid) -> str:
-    """If the fault is a forbidden mix of counts, mark the rows to change and say how. Otherwise return ""."""
-    columns: Sequence[str]
-    if fault.message.endswith(ADAPTIVE_REPLICAS):
-        columns, text = NUMBERS[:1], "Adaptive takes min and max, not replicas. Choose Fixed, or clear the replicas of"
-    elif fault.message.endswith(MIXED_COUNTS):
-        columns, text = NUMBERS[1:], "Use replicas, or min and max. Clear all replicas, or the min and max of"
-    else:
+    """If the fault is a forbidden mix of fields, mark the rows to change and say how. Otherwise return ""."""
+    if (conflict := explain_conflict(fault, rows)) is None:
         return ""
-    marked = {place: row["name"] for place, row in enumerate(rows) if any(row[name].strip() for name in columns)}
-    for place in marked:
+    for place in conflict.places:
         widget.faults.setdefault(place, []).append(fault.message)
-    return f"{text} {list_some(marked.values())}."
+    return conflict.text
 
 
 def mark_fixed_field(widget: RowsWidget, rows: Sequence[Row], fault: Invalid) -> str:

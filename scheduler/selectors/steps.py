@@ -1,6 +1,5 @@
 """Says what the last step did and what the next one will do, at any position in a cluster's history."""
 
-import math
 from collections.abc import Sequence
 from datetime import datetime
 from functools import cache, partial
@@ -324,7 +323,7 @@ def _describe_wait(state: Simulation, events: Sequence[Event], find_stretch: Fin
 
 
 def format_wait(wait_us: int) -> str:
-    """Return a wait as text such as "2.5s", rounded up to a tenth of a second, or from ten seconds on to a second."""
+    """Return a wait as text such as "2.5s", to the nearest tenth of a second, or from ten seconds on to the second."""
     if wait_us < 10 * SECOND_US:
-        return f"{math.ceil(wait_us * 10 / SECOND_US) / 10:g}s"
-    return age(math.ceil(wait_us / SECOND_US) * SECOND_US)
+        return f"{max(round(wait_us / SECOND_US, 1), 0.1):g}s"
+    return age(round(wait_us / SECOND_US) * SECOND_US)

@@ -134,13 +134,11 @@ def mention_omissions(result: Result, *, are_gaps: bool) -> None:
 
 
 def mention_quiet_pool(result: Result) -> None:
-    """Say in a failure's summary that a managed pool may autoscale: in the outcome, if that could change it."""
+    """Say in a failure's summary that a managed pool may autoscale, and limit the outcome if that could change it."""
     caveats = {caveat.code: caveat for caveat in reversed(result.caveats) if result.verdict == "fails"}
-    if caveat := caveats.get(TODAYS_NODES):
-        condition, instruction, _ = caveat.parts
-        proviso = f" on today's nodes ({uncapitalize(str(condition))}", instruction, ")"
-        result.record_summary(replace(result.get_summary(), proviso=proviso))
-    elif caveat := caveats.get("pool-may-autoscale"):
+    if TODAYS_NODES in caveats:
+        result.record_summary(replace(result.get_summary(), proviso=(" on today's nodes",)))
+    if caveat := caveats.get(TODAYS_NODES) or caveats.get("pool-may-autoscale"):
         result.extend_summary(caveat.parts)
 
 

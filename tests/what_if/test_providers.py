@@ -53,18 +53,16 @@ def decide(objects, release):
 def test_a_quiet_pool_without_room_fails_on_todays_nodes(label, kind, fields):
     result = ask(a_cluster(label), kind, **fields)
     assert result.verdict == "fails"
-    assert result.headline.endswith(" on today's nodes (if pool main autoscales, pass --node-group main:MIN:MAX).")
-    assert "enter main:MIN:MAX in" in word_for_page(result).headline
+    assert result.headline.endswith(" on today's nodes.")
+    assert result.summary.endswith(" If pool main autoscales, pass --node-group main:MIN:MAX.")
+    assert "enter main:MIN:MAX in" in word_for_page(result).summary
 
 
 def test_the_pool_is_in_the_first_line_only_if_its_growth_could_change_the_verdict():
     waiting = ask([*a_cluster(), budget("old", maxUnavailable=1)], "drain", nodes=("a", "b"))
     blocked = ask([*a_cluster(), pod("bare", "b", "0")], "drain", nodes=("a", "b"))
-    assert ["--node-group" in text for text in (waiting.headline, blocked.headline, blocked.summary)] == [
-        True,
-        False,
-        True,
-    ]
+    assert ["on today's nodes" in result.headline for result in (waiting, blocked)] == [True, False]
+    assert "--node-group" in blocked.summary
 
 
 @pytest.mark.sweep

@@ -1,5 +1,6 @@
 """Present a past or upcoming UnitedDeployment reconcile as six phases, each with its inputs and outputs."""
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -24,6 +25,7 @@ SUMMED = 8  # subsets that a sum has room for
 NAMES = ("read", "allocate", "partition", "provision", "update", "status")
 NO_SUBSET = "no workload"
 UNMATCHED = "no longer matches the selector"
+_ZERO_DECIMALS = re.compile(r"\.0+(?= seconds)")  # OpenKruise writes "120.000000 seconds"
 
 
 @dataclass(frozen=True)
@@ -271,7 +273,7 @@ def _diff_conditions(of: str, before: Sequence[Condition], after: Sequence[Condi
     for one in after:
         old = held.get(one.type)
         if old is None or old.status != one.status:
-            tail = f", {one.message}" if one.message else ""
+            tail = f", {_ZERO_DECIMALS.sub('', one.message)}" if one.message else ""
             yield f"{of}{one.type}", old.status if old else "none", f"{one.status}{tail}", one.status == "False"
 
 

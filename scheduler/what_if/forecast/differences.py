@@ -234,8 +234,9 @@ def _compare_counts(old: _Side, new: _Side, follows_nodes: bool) -> Iterator[tup
     withdrawn = _count_withdrawn(new) - _count_withdrawn(old)
     yield Fate.PREEMPTED, ends["preempted"]
     yield Fate.EVICTED, ends["evicted"]
+    replaceable = max(old.end.desired, len(old.end.pods))  # a replica counts once, however often it gets a new pod
     if new.end.desired < old.end.desired:
-        yield Fate.REPLACED, min(placed, ends[""])
+        yield Fate.REPLACED, min(placed, ends[""], replaceable)
         yield Fate.DELETED, withdrawn
     yield Fate.UNPLACED, min(-placed, unplaced)
     added = max(new.end.desired - old.end.desired, 0)
@@ -244,7 +245,7 @@ def _compare_counts(old: _Side, new: _Side, follows_nodes: bool) -> Iterator[tup
     deleted_first = max(min(-ends["evicted"], ends[""]), 0)  # not spared, but deleted before their eviction
     yield Fate.NOT_EVICTED, -ends["evicted"] - deleted_first
     is_scaled_up = 0 < old.end.desired < new.end.desired  # a Deployment adds old pods first, and replaces those too
-    replaced = min(ends[""], old.end.desired) if is_scaled_up else ends[""]
+    replaced = min(ends[""], old.end.desired if is_scaled_up else replaceable)
     yield Fate.REPLACED, replaced if 0 < ends[""] <= placed + deleted_first and new.end.pods else 0
     yield Fate.DELETED, ends[""] if ends[""] > placed else 0
     yield Fate.NOT_DELETED, -ends[""] if new.end.pods else 0

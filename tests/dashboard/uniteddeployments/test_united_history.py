@@ -4,10 +4,13 @@ import pytest
 
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
 from dashboard.clusters.presenters.timeline import DONE
+from dashboard.uniteddeployments.presenters.phases import describe_status_changes
 from scheduler import services
+from scheduler.engine.objects.uniteddeployment_status import Condition, Status
 from scheduler.engine.settings import Settings
+from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
 from scheduler.models import Cluster, Event
-from tests.dashboard.uniteddeployments.united_page import ADDRESS
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
 from tests.engine.builders import a_node
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster
@@ -189,3 +192,23 @@ def test_the_first_sentence_says_that_the_reconcile_fails_until_one_succeeds(bro
     services.objects_apply(cluster.pk, [a_united_deployment(1)])
     run(cluster.pk, 3)
     assert "fail" not in browser.get(ADDRESS).context["sentence"]
+
+
+def test_a_condition_gives_whole_seconds():
+    recovered = Condition("Schedulable", "True", "recover", "unschedulable subset recovered after 120.000000 seconds")
+    ((_, _, new, _),) = describe_status_changes(Status(), ReconcileResult(status=Status(conditions=[recovered])))
+    assert new == "True, unschedulable subset recovered after 120 seconds"
+
+
+@pytest.mark.parametrize(
+    ("kind", "strategy", "advice"),
+    [
+        ("cloneSet", "Adaptive", "Choose Fixed, or clear the replicas of a."),
+        ("statefulSet", "Reserve", "Reserving needs a Deployment or CloneSet template."),
+    ],
+)
+def test_a_strategy_that_does_not_suit_is_explained(browser, kind, strategy, advice):
+    made({"name": "a", "replicas": 2}, "b", kind=kind)
+    page = browser.get(ADDRESS, {"strategy": strategy}).text
+    assert advice in page
+    assert "spec.topology" not in page.partition("left out below")[2].partition("Subsets")[0]

@@ -11,7 +11,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.state.owners import MANAGED
 from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.selectors.history import History, HistoryCursor, Position
-from scheduler.selectors.steps import describe_steps
+from scheduler.selectors.steps import describe_steps, format_wait
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.resources.workloads import workloads_scale
 from tests.sampling import sample_cases
@@ -249,3 +249,8 @@ def test_the_end_says_why_an_autoscalers_empty_nodes_stay():
     workloads_scale(cluster.pk, [("Deployment", "batch", "render")], 0)
     finish(cluster)
     assert "2 empty nodes stay: Run does not simulate routine scale-down." in summarize(cluster).outlook.text
+
+
+def test_a_wait_is_rounded_to_the_nearest_tenth_or_second():
+    waits_us = (1, 500_001, 1_280_000, 9_990_000, 30_010_000)
+    assert list(map(format_wait, waits_us)) == ["0.1s", "0.5s", "1.3s", "10s", "30s"]

@@ -13,6 +13,7 @@ from scheduler.engine.validation import affinity, metadata, pods, wrong_type
 from scheduler.engine.validation.rules import invalid_value, required
 from scheduler.engine.values import syntax
 
+ONLY_STATELESS = "only stateless workloads (Deployment and CloneSet) are supported"
 _STATEFUL = (WorkloadKind.STATEFUL_SET, WorkloadKind.ADVANCED_STATEFUL_SET)
 _CHECKED = (*_STATEFUL, WorkloadKind.DEPLOYMENT)
 _SPEC = f"spec.template.{WorkloadKind.STATEFUL_SET.field}.spec"
@@ -25,8 +26,7 @@ def validate_template(ud: UnitedDeployment) -> Iterator[Invalid]:
     yield from errors
     given = [kind for kind in WorkloadKind if (ud.spec.template or {}).get(kind.field) is not None]
     if ud.reserves and any(kind in _STATEFUL for kind in given):
-        detail = "only stateless workloads (Deployment and CloneSet) are supported"
-        yield invalid_value("spec.topology.scheduleStrategy", "Adaptive", detail)
+        yield invalid_value("spec.topology.scheduleStrategy", "Adaptive", ONLY_STATELESS)
     if selector is None:
         return
     names = ", ".join(kind.field for kind in WorkloadKind)

@@ -1,9 +1,12 @@
 """A forecast's sentences before its run and after it, and its reason."""
 
+import json
+
 import msgspec
 import pytest
 
 from scheduler import services
+from scheduler.manifests.scenario import read_scenario
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.resources.workloads import workloads_scale
@@ -184,6 +187,16 @@ def test_a_rollout_that_places_a_waiting_pod_names_the_pods_that_it_replaces(tmp
         "5 pods of `default/web` would be scheduled, and 4 running pods would be replaced.",
         "5 pods of `default/web` were scheduled, and 4 running pods were replaced.",
     )
+
+
+@pytest.mark.slow
+def test_a_replica_that_is_replaced_twice_counts_once(tmp_path):
+    cluster = import_objects(tmp_path, [a_node("a"), *build.running(build.deployment("web", 2, "100m"), *"aa")])
+    restarts = [{"spec": {"template": {"metadata": {"annotations": {"restart": at}}}}} for at in ("1m", "3m")]
+    web = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}}
+    steps = [{"at": f"{2 * at + 1}m", "action": "patch", "object": web | one} for at, one in enumerate(restarts)]
+    services.scenario_load(cluster.pk, read_scenario("steps.json", json.dumps(steps)))
+    assert read_words(cluster)[0] == "2 pods of `default/web` would be replaced."
 
 
 def test_a_crashing_workload_that_is_preempted_keeps_the_reason_why_it_is_pending(tmp_path):
