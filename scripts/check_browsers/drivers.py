@@ -20,16 +20,30 @@ from scripts.support.processes import find_free_port, is_listening, wait_until
 
 WIDTH, HEIGHT = 1440, 900
 # Whatever Firefox would fetch for itself goes to a port on which nothing listens. Loopback is never proxied.
-_FIREFOX_OFFLINE = {"network.proxy.type": 1, "network.proxy.socks": "127.0.0.1", "network.proxy.socks_remote_dns": True}
+_FIREFOX_OFFLINE = {
+    "network.proxy.type": 1,
+    "network.proxy.socks": "127.0.0.1",
+    "network.proxy.socks_remote_dns": True,
+    "network.proxy.failover_direct": False,
+    "app.update.disabledForTesting": True,
+    "datareporting.policy.dataSubmissionEnabled": False,
+    "datareporting.healthreport.uploadEnabled": False,
+    "toolkit.telemetry.enabled": False,
+}
+FIREFOX = shutil.which("firefox-esr") or shutil.which("firefox")
 
 
 class Browser(NamedTuple):
-    """`evaluate` takes the body of a function. `capture` returns a PNG of the window."""
+    """`evaluate` takes the body of a function. `capture` returns a PNG of the window.
+
+    `click` takes a CSS selector, and fails if its element is covered.
+    """
 
     version: str
     open: Callable[[str], object]
     evaluate: Callable[[str], Any]
     capture: Callable[[], bytes]
+    click: Callable[[str], object]
 
 
 @contextmanager
@@ -51,7 +65,7 @@ def open_firefox() -> Iterator[Browser]:
         preferences = {"marionette.port": port, "network.proxy.socks_port": find_free_port(), **_FIREFOX_OFFLINE}
         lines = (f"user_pref({json.dumps(name)}, {json.dumps(value)});\n" for name, value in preferences.items())
         Path(profile, "user.js").write_text("".join(lines))
-        command = [shutil.which("firefox-esr") or "firefox", "--headless", "--marionette", "--profile", profile]
+        command = [FIREFOX or "firefox", "--headless", "--marionette", "--profile", profile]
         with _run_process(command, port), socket.create_connection(("127.0.0.1", port)) as connection:
             stream = connection.makefile("rb")
 
@@ -67,6 +81,10 @@ def open_firefox() -> Iterator[Browser]:
                     raise RuntimeError(error["message"])
                 return result.get("value", result)
 
+            def click(selector: str) -> None:
+                (element,) = call("FindElement", using="css selector", value=selector).values()
+                call("ElementClick", id=element)
+
             receive()
             version = call("NewSession")["capabilities"]["browserVersion"]
             browser = Browser(
@@ -74,6 +92,7 @@ def open_firefox() -> Iterator[Browser]:
                 lambda url: call("Navigate", url=url),
                 lambda script: call("ExecuteScript", script=script, args=[]),
                 lambda: base64.b64decode(call("TakeScreenshot", full=False)),
+                click,
             )
             _fit_window(browser, lambda width, height: call("SetWindowRect", width=width, height=height))
             yield browser
@@ -105,11 +124,17 @@ def open_webkit() -> Iterator[Browser]:
     with _run_display() as display, _run_process(command, port, DISPLAY=display, no_proxy="127.0.0.1"):
         session = call("POST", "", capabilities={})
         path = f"/{session['sessionId']}"
+
+        def click(selector: str) -> None:
+            (element,) = call("POST", f"{path}/element", using="css selector", value=selector).values()
+            call("POST", f"{path}/element/{element}/click")
+
         browser = Browser(
             session["capabilities"]["browserVersion"],
             lambda url: call("POST", f"{path}/url", url=url),
             lambda script: call("POST", f"{path}/execute/sync", script=script, args=[]),
             lambda: base64.b64decode(call("GET", f"{path}/screenshot")),
+            click,
         )
         try:
             _fit_window(browser, lambda width, height: call("POST", f"{path}/window/rect", width=width, height=height))
@@ -122,7 +147,13 @@ def open_webkit() -> Iterator[Browser]:
 def open_chromium() -> Iterator[Browser]:
     with sync_playwright() as playwright, launch_chromium(playwright) as chromium:
         page = chromium.new_page(viewport={"width": WIDTH, "height": HEIGHT})
-        yield Browser(chromium.version, page.goto, lambda script: page.evaluate(f"() => {{{script}}}"), page.screenshot)
+        yield Browser(
+            chromium.version,
+            page.goto,
+            lambda script: page.evaluate(f"() => {{{script}}}"),
+            page.screenshot,
+            page.click,
+        )
 
 
 def _fit_window(browser: Browser, resize: Callable[[int, int], object]) -> None:

@@ -1,4 +1,7 @@
-"""Follows the README and docs/tutorial.md. With TEST_PICTURES set to a directory, it saves the docs' pictures there."""
+"""Follows the README and docs/tutorial.md, with mouse clicks on the words that they name.
+
+With TEST_PICTURES set to a directory, it saves the docs' pictures there.
+"""
 
 import io
 import os
@@ -20,11 +23,15 @@ from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, settle, too_wide, violations_in_both
 from tests.browser.pages import press_and_wait
+from tests.browser.words import click_words
 from tests.scheduler.mirror.feed import Feed
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
+README = (DOCS.parent / "README.md").read_text()
 SCHEDULING, DIAGNOSING, SPREADING, OUTAGE = re.split(r"\n## [589]\. ", (DOCS / "tutorial.md").read_text())
 PICTURES = os.environ.get("TEST_PICTURES")
+WINDOW = DESK if PICTURES else {"width": 1280, "height": 800}
+ON_NAME = {"x": 24, "y": 16}  # px into an entry of the cluster menu, whose summary stands at its right
 ZONE = "[data-select='zone:us-east-1c']"
 OUTLINE = "element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 9000)"
 LABEL = """(element, text) => {
@@ -56,17 +63,39 @@ def open_demos(visit, *names):
     for name in names:
         elsewhere(DEMOS[name], name)
     visitor = visit().log_in()
-    visitor.page.set_viewport_size(DESK)
+    visitor.page.set_viewport_size(WINDOW)
     settle(visitor.open(f"/c/{names[0]}/"))
     return visitor
 
 
+def choose_cluster(page, name):
+    page.locator("#cluster-menu > summary").click()
+    with page.expect_navigation():
+        page.locator("#cluster-menu").get_by_role("link", name=re.compile(f"^{name} ")).click(position=ON_NAME)
+    settle(page)
+
+
 def open_section(page, name):
-    click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name=name))
+    click_words(page.get_by_role("navigation", name="Main"), name, loads=True)
 
 
 def find_control(page, name):
     return page.get_by_role("banner").get_by_role("button", name=name, exact=True)
+
+
+def click_control(page, name, times=1):
+    """Click Step or its like in the top bar, and wait until the page shows where that leads."""
+    for _ in range(times):
+        click_words(page.get_by_role("banner"), name)
+    press_and_wait(page)
+
+
+def start_run(page, name):
+    """Click Run, and wait until the clock has moved."""
+    clock = page.get_by_role("banner").locator("cluster-clock")
+    before = clock.text_content()
+    click_words(page.get_by_role("banner"), name)
+    expect(clock).not_to_have_text(before)
 
 
 def wait_for_end(page):
@@ -74,22 +103,22 @@ def wait_for_end(page):
 
 
 def test_the_readme_leads_from_a_step_to_the_admin_and_to_another_node(visit, writer):
-    steps = " ".join(re.findall(r"^\d\. .*", (DOCS.parent / "README.md").read_text(), re.MULTILINE))
+    steps = " ".join(re.findall(r"^\d\. .*", README, re.MULTILINE))
     phrases, (first_node, second_node) = read_bold_phrases(steps), re.findall(r"`(.+?)`", steps)
     page = open_demos(visit, "tour").page
     sentence = page.locator("#status-sentence")
-    find_control(page, next(phrases)).click()
+    click_control(page, next(phrases))
     expect(sentence).to_contain_text(f"goes to {first_node}")
-    find_control(page, next(phrases)).click()
+    click_control(page, next(phrases))
     expect(sentence).not_to_contain_text("goes to")
     for _ in range(3):
-        click_and_load(page.get_by_role("link", name=next(phrases), exact=True))
-    page.get_by_label(next(phrases)).check()
+        click_words(page.get_by_role("link"), next(phrases), loads=True)
+    click_words(page.locator("#content"), next(phrases))
     click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
     expect(page.locator(".messagelist")).to_contain_text("would go to other nodes", timeout=30_000)
-    click_and_load(page.get_by_role("link", name=next(phrases), exact=True).first)
+    click_words(page.get_by_role("link"), next(phrases), loads=True)
     settle(page)
-    find_control(page, next(phrases)).click()
+    click_control(page, next(phrases))
     expect(sentence).to_contain_text(f"goes to {second_node}")
     assert next(phrases, None) is None
 
@@ -101,48 +130,53 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_ku
         start_worker()
         elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
     page, phrases = open_demos(visit, "tour", "classic").page, read_bold_phrases(SCHEDULING)
-    page.get_by_role("button", name=next(phrases), exact=True).click()
+    click_control(page, step := next(phrases))
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
     save_picture(page, "board")
-    page.get_by_role("columnheader", name=next(phrases)).get_by_role("spinbutton").fill("2")
+    page.locator("[data-node=node-a1] [data-plugin=NodeResourcesFit]").click()
+    expect(page.locator("explain-card")).to_contain_text("NodeResourcesFit")
+    page.keyboard.press("Escape")
+    page.get_by_role("columnheader", name=next(phrases)).get_by_role("spinbutton").click(click_count=3)
+    page.keyboard.type("2")
     expect(page.locator("weight-preview")).to_contain_text(next(phrases))
-    page.get_by_role("button", name=next(phrases)).click()
+    click_words(page, next(phrases))
 
     open_section(page, next(phrases))
-    press_and_wait(page, *"s" * 3)
+    click_control(page, step, 3)
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
-    press_and_wait(page, *"s" * 6)
+    click_control(page, step, 6)
     expect(page.locator("queue-diagram")).to_contain_text(next(phrases))
 
     open_section(page, next(phrases))
-    press_and_wait(page, *"s" * 6)
-    hide_answers = page.get_by_role("switch", name=next(phrases))
-    hide_answers.check()
+    click_control(page, step, 6)
+    click_control(page, hide_answers := next(phrases))
     page.get_by_label("Guess node-c2").click()
-    press_and_wait(page, "s")
+    click_control(page, step)
     expect(page.locator("status-line")).to_contain_text(next(phrases))
-    hide_answers.uncheck()
+    click_control(page, hide_answers)
 
-    page.get_by_role("button", name=next(phrases), exact=True).click()
+    click_control(page, next(phrases))
     expect(page.locator("#status-sentence")).to_contain_text("adds shop/payments")
-    page.locator("#board-edit > summary", has_text=next(phrases)).click()
-    page.locator("#board-edit").get_by_text(next(phrases)).click()
+    click_words(page.get_by_role("main"), next(phrases))
+    click_words(page, next(phrases))
     click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases), timeout=30_000)
     save_picture(page, "edit")
-    press_and_wait(page, "s")
+    click_control(page, step)
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
     page.locator(".edit-chip").click()
-    click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
-    page.locator("status-line summary").click()
-    click_and_load(page.locator("status-line").get_by_role("link", name=next(phrases)))
-    expect(page.locator("h1")).to_contain_text("one HTML file")
+    click_words(page.locator("#edit-menu"), next(phrases), loads=True)
+    page.locator("#status-toggle").click()
+    click_words(page, save_run := next(phrases), loads=True)
+    with page.expect_download():
+        click_words(page.get_by_role("main").get_by_role("button"), save_run)
 
-    page.get_by_role("banner").locator("summary").first.click()
-    click_and_load(page.get_by_role("banner").get_by_role("link", name=next(phrases)))
+    choose_cluster(page, next(phrases))
     press_and_wait(page, "s")
     expect(page.get_by_role("main")).to_contain_text(next(phrases))
     save_picture(page, "map-reduce")
+    click_words(page, next(phrases))
+    expect(page.locator(".edit-chip")).to_contain_text("1 edit")
     assert next(phrases, None) is None
 
 
@@ -155,62 +189,64 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     assert too_wide(page, (390,)) == []
-    page.set_viewport_size(DESK)
+    page.set_viewport_size(WINDOW)
     page.emulate_media(color_scheme="light")
 
     click_and_load(page.get_by_role("link", name=next(phrases)))
     expect(page.locator(".problem").first).to_contain_text(next(phrases))
     expect(page.locator(".fix").first).to_contain_text(next(phrases))
-    button = page.get_by_role("button", name=next(phrases), exact=True).first
-    expect(button).to_be_in_viewport()
+    expect(page.get_by_role("button", name=(try_fix := next(phrases)), exact=True).first).to_be_in_viewport()
     save_picture(page, "cause")
 
-    click_and_load(button)
+    click_words(page.locator(".fix"), try_fix, loads=True)
     line = page.locator("status-line")
     expect(line).to_contain_text(next(phrases), timeout=30_000)
     expect(select_line(page, "render")).to_contain_text("+2 on batch-")
     page.keyboard.press("Escape")
     save_picture(page, "result")
-    line.get_by_role("button", name=next(phrases)).click()
+    click_words(line, next(phrases))
     expect(line).not_to_contain_text("would go to")
 
     open_section(page, next(phrases))
-    click_and_load(page.get_by_role("link", name=next(phrases)))
-    page.get_by_label(next(phrases), exact=True).set_input_files(DOCS / "examples" / "search.yaml")
-    page.get_by_role("button", name=next(phrases)).click()
+    click_words(page.get_by_role("link"), next(phrases), loads=True)
+    with page.expect_file_chooser() as chooser:
+        click_words(page, next(phrases))
+    chooser.value.set_files(DOCS / "examples" / "search.yaml")
+    click_words(page, next(phrases))
     expect(page.locator("h1")).to_contain_text(next(phrases), timeout=30_000)
     assert next(phrases, None) is None
 
 
-def test_the_tutorial_shows_a_reconcile(visit, writer):
-    cluster, heading, button = read_bold_phrases(SPREADING)
+def test_the_tutorial_shows_a_reconcile(visit, writer, runner):
+    cluster, heading, run = read_bold_phrases(SPREADING)
     page = open_demos(visit, cluster).page
-    press_and_wait(page, "s")
+    click_control(page, "Step")
     expect(page.locator("node-rows")).to_contain_text(heading)
-    expect(find_control(page, button)).to_be_enabled()
     save_picture(page, "reconcile")
+    start_run(page, run)
 
 
 def wait_for_forecast(page):
     expect(page.locator(FORECAST)).to_be_visible(timeout=120_000)
 
 
-def test_the_tutorial_ends_with_the_outage_of_a_zone(visit, writer):
+def test_the_tutorial_and_the_readme_end_with_the_outage_of_a_zone(visit, writer, runner):
+    cluster, zone, lose, forecast, workload, run = read_bold_phrases(OUTAGE)
+    readme = README.partition("### Try an outage")[2].partition("##")[0]
+    assert re.findall(r"(?:`|\*\*)(.+?)(?:`|\*\*)", readme) == [cluster, zone, lose, run]
     elsewhere(create_production)
-    phrases = read_bold_phrases(OUTAGE)
-    page = visit().log_in().open(f"/c/{next(phrases)}/")
-    page.set_viewport_size(DESK)
-    page.locator(ZONE, has_text=next(phrases)).click()
+    page = visit().log_in().open(f"/c/{cluster}/")
+    page.set_viewport_size(WINDOW)
+    click_words(page.get_by_role("main"), zone)
     expect(page.locator("selection-dock")).to_contain_text("grafana")
-    page.get_by_role("button", name=next(phrases), exact=True).click()
+    click_words(page, lose)
     wait_for_forecast(page)
-    expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
+    expect(page.locator("#status-sentence")).to_contain_text(forecast)
     save_picture(page, "outage")
-    workload = next(phrases)
-    page.locator("[data-select]", has_text=workload).first.click()
+    click_words(page.locator("workload-table"), workload)
     expect(page.locator("selection-dock")).to_contain_text(workload)
-    expect(find_control(page, next(phrases))).to_be_enabled()
-    assert next(phrases, None) is None
+    page.keyboard.press("Escape")
+    start_run(page, run)
 
 
 def test_the_default_question_is_the_outage_of_each_zone(visit, writer):
