@@ -26,9 +26,11 @@ _COUNTED_AHEAD = 1_000  # cycles after the page; a log can hold millions
 
 @past_view
 def cycle_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """List the cycles, filtered by `?outcome=` and `?pod=`. Undone cycles are marked and are not counted."""
+    """List the cycles, filtered by `?outcome=` and `?pod=`. `?undone=on` adds the undone ones, marked."""
     counts = build_lineage_filter(cluster.pk, cluster.seq)
     rows, chosen = filter_cycles(request, cluster)
+    has_undone = bool(request.GET.get("undone"))
+    rows = rows if has_undone else rows.filter(counts)
     number = parse_whole_number(request.GET.get("page", "")) or 1
     counted = min(number * ROWS_PER_PAGE + _COUNTED_AHEAD, cluster.seq)
     page = paginate_rows(request, list(rows.order_by("-seq").values_list("cycle", flat=True)[: counted + 1]))
@@ -43,6 +45,7 @@ def cycle_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         rows=[build_cycle_row(record, cluster) | {"undone": record.number not in standing} for record in records],
         paging=page,
         chosen=chosen,
+        has_undone=has_undone,
         outcomes=count_outcomes(cluster.pk, tally),
         more_than=counted if page.paginator.count > counted else 0,
         query=request.GET.urlencode(),

@@ -32,8 +32,9 @@ def cycles(client: Client, cluster: Cluster, **query: str):
 
 
 @pytest.mark.parametrize("query", [{}, {"outcome": "bound"}])
-def test_the_list_of_cycles_marks_what_was_undone_and_counts_the_rest(admin_client, cluster, query):
-    told = cycles(admin_client, cluster, **query)
+def test_the_list_of_cycles_has_undone_ones_only_on_request_and_never_counts_them(admin_client, cluster, query):
+    assert [row["record"].number for row in cycles(admin_client, cluster, **query)["rows"]] == [3, 2]
+    told = cycles(admin_client, cluster, undone="on", **query)
     assert [(row["record"].number, row["undone"]) for row in told["rows"]] == [(3, False), (2, False), (1, True)]
     assert told["outcomes"] == {"bound": 2}
 
@@ -47,12 +48,12 @@ def test_a_cycle_counts_in_the_past_before_it_was_undone(admin_client, cluster):
     [row] = cycles(admin_client, cluster, at=str(cluster.seq), pod="default/web-1")["rows"]
     placed = row["record"]
     undo(cluster.pk)
-    assert cycles(admin_client, cluster)["rows"][0]["undone"]
+    assert cycles(admin_client, cluster, undone="on")["rows"][0]["undone"]
     assert not cycles(admin_client, cluster, at=str(placed.finished_seq))["rows"][0]["undone"]
 
 
 def test_the_list_says_so_and_leads_to_the_node(admin_client, cluster):
-    page = admin_client.get(f"/c/{cluster.name}/cycles/").content.decode()
+    page = admin_client.get(f"/c/{cluster.name}/cycles/?undone=on").content.decode()
     assert page.count("<span>scheduled, undone</span>") == 1
     assert f'<a href="/c/{cluster.name}/nodes/node-' in page
 
