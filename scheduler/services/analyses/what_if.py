@@ -17,12 +17,12 @@ from msgspec.structs import replace
 from scheduler import store
 from scheduler.engine.config.presets import PRESET_NAMES, get_preset
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.formatting import count, join_words
+from scheduler.engine.formatting import count, format_name, join_words, list_some
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import KubernetesObject, merge_patch
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, read_digests
 from scheduler.engine.objects.karpenter import CatalogSpec
-from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, fill_placeholders, mask_placeholders
 from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.simulation.simulation import Simulation
@@ -285,9 +285,18 @@ def may_reuse_release(job: WhatIfJob, user: Any) -> bool:
 
 
 def _name_job(question: Question) -> str:
-    """Mention the fixes, so that a list does not show a rerun's verdict as that of the original question."""
+    """Return a title that tells the job from others in a list: with what its release has, and with its fixes."""
     fixes = f" With {count(len(question.amendments), 'fix', 'fixes')}" if question.amendments else ""
-    return question.title[: 200 - len(fixes)] + fixes
+    subject = _name_release(question.release) if question.kind == "apply" and question.release else ""
+    title = f"Will the release of {subject} fit?" if subject else question.title
+    return title[: 200 - len(fixes)] + fixes
+
+
+def _name_release(release: Release) -> str:
+    """Return Helm's name for the release, or else those of its first objects, workloads first."""
+    keys = map(identify_manifest, [*release.objects, *release.others])
+    ordered = sorted(keys, key=lambda key: not get_kind(key[0]).is_workload)
+    return release.helm_name or list_some(map(format_name, ordered), 2)
 
 
 def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | None = None) -> WhatIfJob:

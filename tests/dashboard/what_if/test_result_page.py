@@ -85,7 +85,7 @@ def test_a_rerun_asks_once_about_the_same_state(cluster, operator):
         assert "no such fix" in operator.post(address, fields, follow=True).text
     url, rerun = operator.post(address, {"fix": "0"}).url, WhatIfJob.objects.first()
     run_waiting_tasks(rerun.pk)
-    assert (rerun.seq, rerun.title) == (job.seq, "Will this release fit? With 1 fix")
+    assert (rerun.seq, rerun.title) == (job.seq, "Will the release of default/large fit? With 1 fix")
     assert operator.post(address, {"fix": "0"}).url == url == f"{PAGE}{rerun.pk}/"
     assert "The cluster has changed since" in operator.get(url).text
 
