@@ -1,6 +1,5 @@
 """Extracts a lesson's objects from a cluster at a given event: all of them, or those most relevant to one pod."""
 
-from collections.abc import Iterator
 from itertools import chain, zip_longest
 from typing import Any
 
@@ -9,25 +8,26 @@ import numpy as np
 
 from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.lesson import get_namespaced_name
+from dashboard.learn.masking import write_documents
+from dashboard.learn.reading import MAX_BYTES
+from dashboard.learn.related import select_rows
 from scheduler import store
 from scheduler.analysis.preview import preview_filters
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import UnitedDeployment as United
-from scheduler.engine.objects import select_kinds
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.plugins.pod_topology_spread.constraints import SPREAD_OWNERS
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import has_matching_profile
+from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.services.writing.projection.rebuild import build_all_rows
 
 TABLES = (KubeObject, Node, UnitedDeployment, Pod)
-MAKERS = select_kinds(lambda kind: kind.is_workload and kind.name not in SPREAD_OWNERS)
-"""Workload kinds that no filter or score plugin reads, which a partial extract can therefore omit."""
-FEW_PODS, MAX_SOURCE_OBJECTS = 20, 50_000
+FEW_NODES, FEW_PODS, MAX_SOURCE_OBJECTS = 12, 20, 50_000
+_HEAD_BYTES = 24 << 10  # for the lesson's texts, choices and configuration
 
 
 class ClusterSummary(msgspec.Struct, frozen=True):
@@ -54,10 +54,10 @@ def summarize_cluster(cluster: Cluster, seq: int) -> ClusterSummary:
         return _build_summary(simulation)
 
 
-def extract_cluster(cluster: Cluster, seq: int, pod: str = "", nodes: int = SIZE_LIMITS["nodes"]) -> ClusterExtract:
+def extract_cluster(cluster: Cluster, seq: int, pod: str = "", nodes: int | None = None) -> ClusterExtract:
     """Extract a lesson's objects from the cluster at event `seq`, keeping the `nodes` nodes most relevant to `pod`.
 
-    Raise `Refused` if the cluster or the selection is too large.
+    By default, keep as many as fit, up to `FEW_NODES`. Raise `Refused` if the cluster or the selection is too large.
     """
     with store.reading(cluster.pk, seq) as simulation:
         there = _build_summary(simulation)
@@ -69,10 +69,10 @@ def extract_cluster(cluster: Cluster, seq: int, pod: str = "", nodes: int = SIZE
         rows: list[Any] = [
             row for row in build_all_rows(cluster.pk, simulation, seq).inserted if isinstance(row, TABLES)
         ]
-        is_part = nodes < there.nodes or there.objects > SIZE_LIMITS["objects"] or len(there.waiting) > FEW_PODS
-        if is_part:
-            waiting = [pod] if pod else there.waiting[:FEW_PODS]
-            rows = list(_select_rows(rows, set(rank_nodes(simulation, pod)[:nodes]), set(waiting)))
+        if (nodes or FEW_NODES) < there.nodes or len(there.waiting) > FEW_PODS or not _fits(rows):
+            waiting = {pod} if pod else set(there.waiting[:FEW_PODS])
+            ranked = rank_nodes(simulation, pod)[: nodes or FEW_NODES]
+            rows = select_rows(rows, set(ranked), waiting) if nodes else _select_fitting(rows, ranked, waiting)
         configuration, seed, settings = (
             dict(simulation.configuration),
             simulation.seed,
@@ -92,28 +92,18 @@ def extract_cluster(cluster: Cluster, seq: int, pod: str = "", nodes: int = SIZE
     return ClusterExtract(objects, configuration, settings, seed, placed)
 
 
-def _select_rows(rows: list[Any], nodes: set[str], waiting: set[str]) -> Iterator[Any]:
-    """Yield the rows of the given nodes, their pods, the given pending pods, and
-    related objects in their namespaces.
-    """
-    pods = [row for row in rows if isinstance(row, Pod) and (row.node_name in nodes or str(row) in waiting)]
-    namespaces = {row.namespace for row in pods} | {""}
-    yield from pods
-    for row in rows:
-        if isinstance(row, Node):
-            beside = row.name in nodes
-        elif isinstance(row, KubeObject):
-            beside = row.kind not in MAKERS and _is_related(row, nodes, namespaces)
-        else:
-            beside = isinstance(row, UnitedDeployment) and row.namespace in namespaces
-        if beside:
-            yield row
+def _select_fitting(rows: list[Any], ranked: list[str], waiting: set[str]) -> list[Any]:
+    """Return the rows for as many of the `ranked` nodes as fit in a lesson, or else for the first."""
+    for number in range(len(ranked), 1, -1):
+        if _fits(selected := select_rows(rows, set(ranked[:number]), waiting)):
+            return selected
+    return select_rows(rows, set(ranked[:1]), waiting)
 
 
-def _is_related(row: KubeObject, nodes: set[str], namespaces: set[str]) -> bool:
-    if row.kind in ("CSINode", "Namespace"):
-        return row.name in (nodes if row.kind == "CSINode" else namespaces)
-    return row.namespace in namespaces
+def _fits(rows: list[Any]) -> bool:
+    if len(rows) > SIZE_LIMITS["objects"]:
+        return False
+    return len(write_documents(mask_values([row.manifest for row in rows])).encode()) <= MAX_BYTES - _HEAD_BYTES
 
 
 def _build_summary(simulation: Simulation) -> ClusterSummary:

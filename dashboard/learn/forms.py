@@ -9,7 +9,6 @@ from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.extract import ClusterSummary
 from dashboard.learn.saving import LessonSpec
 
-FEW_NODES = 12
 ASKS = {
     "where": "Where is a pod scheduled?",
     "next": "Which pod is tried first?",
@@ -63,15 +62,6 @@ class CaseForm(forms.Form):
         data = {**self.cleaned_data}
         data.pop("nodes")
         return LessonSpec(**data)
-
-    @property
-    def max_nodes(self) -> int:
-        return self.cleaned_data["nodes"] or get_default_node_count(self.of)
-
-
-def get_default_node_count(of: ClusterSummary) -> int:
-    """Return the default number of nodes for a new lesson: all of the cluster's, up to `FEW_NODES`."""
-    return min(of.nodes, FEW_NODES)
 
 
 def list_question_types(of: ClusterSummary) -> dict[str, str]:

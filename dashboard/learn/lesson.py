@@ -18,7 +18,7 @@ from scheduler.manifests.unwrap import unwrap_item
 from scheduler.manifests.yaml_reader import read_yaml
 
 CASES = Path(__file__).with_name("cases")
-PENDING = "Pending"
+PENDING, NEW_NODE = "Pending", "a new node"
 LANES = ("ActiveQ", "BackoffQ", "Unschedulable", "Gated", "on a node")
 
 Ask = Literal["where", "next", "lane", "victim", "count"]
@@ -106,7 +106,18 @@ class Lesson(msgspec.Struct, frozen=True):
                 for one in self.objects
                 if identify_kind(one) == "Pod" and not one["spec"].get("nodeName")
             ]
-        return [one["metadata"]["name"] for one in self.objects if identify_kind(one) == "Node"] + [PENDING]
+        return [*self.node_names, *[NEW_NODE] * self.has_autoscaler, PENDING]
+
+    @property
+    def node_names(self) -> list[str]:
+        return [one["metadata"]["name"] for one in self.objects if identify_kind(one) == "Node"]
+
+    @property
+    def has_autoscaler(self) -> bool:
+        """Whether Karpenter or cluster-autoscaler may add a node."""
+        settings = self.head.settings
+        is_declared = "autoscaling" in settings or any(identify_kind(one) == "NodePool" for one in self.objects)
+        return bool(settings.get("controllers") and is_declared)
 
     def changed(self, task: Task) -> list[Manifest]:
         """Return the lesson's objects with a task's patches applied."""

@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 import msgspec
 
 from dashboard.clusters.presenters.timeline import QUEUES
-from dashboard.learn.lesson import LANES, PENDING, Head, Lesson, Task
+from dashboard.learn.lesson import LANES, NEW_NODE, PENDING, Head, Lesson, Task
+from scheduler.analysis.autoscaling.review import list_launches
 from scheduler.analysis.rollout import get_pod_subsets
 from scheduler.analysis.settling import wait_for_changes
 from scheduler.engine.admission.admission import admit_all
@@ -18,6 +19,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.scenario_plan import plan_steps
@@ -33,13 +35,14 @@ class Played:
     """The result of simulating a lesson.
 
     `attempts` holds the attempts of the question's pod, or of all pods if it names none, oldest first. `evicted` lists
-    the preemption victims.
+    the preemption victims, and `launched` the nodes that an autoscaler has added, whose names are random.
     """
 
     simulation: Simulation
     attempts: list[Attempt] = field(default_factory=list)
     popped: list[str] = field(default_factory=list)
     evicted: list[str] = field(default_factory=list)
+    launched: list[str] = field(default_factory=list)
 
     def answer(self, head: Head) -> str:
         if head.ask == "next":
@@ -51,7 +54,7 @@ class Played:
             key = ("UnitedDeployment", namespace, name)
             return str(sum(1 for of in get_pod_subsets(self.simulation, key).values() if of == subset))
         pod = self.simulation.pod(head.pod)
-        node = pod.node_name if pod is not None else ""
+        node = "" if pod is None else NEW_NODE if pod.node_name in self.launched else pod.node_name
         return (node or PENDING) if head.ask == "where" else self.lane(head.pod)
 
     def lane(self, key: str) -> str:
@@ -63,7 +66,7 @@ def simulate_lesson(lesson: Lesson, task: Task | None = None) -> Played:
     """Simulate a lesson until it is idle, with the change of `task` if given. Raise `Refused` if it exceeds a limit."""
     head = lesson.head
     played = Played(create_simulation(lesson, lesson.objects if task is None else lesson.changed(task)))
-    simulation = played.simulation
+    simulation, start = played.simulation, fork(played.simulation)
 
     def decide(cycle: Cycle) -> Decision:
         decision, key = cycle.run(), cycle.pod.key
@@ -79,10 +82,17 @@ def simulate_lesson(lesson: Lesson, task: Task | None = None) -> Played:
     def is_too_large() -> bool:
         return len(played.popped) > MAX_ATTEMPTS or len(simulation.pods) > MAX_PODS
 
-    driver = Driver(simulation, wait=wait_for_changes, decide=decide)
+    driver = Driver(simulation, wait=_wait_for_changes_or_nodes, decide=decide)
     if driver.run_until(is_too_large, Budget(steps=MAX_TIMERS)) is not RunOutcome.IDLE:
         raise Refused("the simulation exceeds the time or pod limit for a lesson")
+    played.launched = [launch.node for launch in list_launches(start, simulation)]
     return played
+
+
+def _wait_for_changes_or_nodes(simulation: Simulation) -> int | None:
+    """Return the next timer if a change is due or a launched node is still to start, or else None."""
+    is_starting = any(kind in ("NodeClaim", "Node") for kind, _, _ in simulation.work.reconciles)
+    return simulation.next_timer_us if is_starting else wait_for_changes(simulation)
 
 
 def create_simulation(lesson: Lesson, objects: list[Manifest]) -> Simulation:

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -16,7 +17,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings
 from scheduler.manifests.check import format_validation_error, validate_manifest
-from scheduler.manifests.documents import read_pasted_yaml
+from scheduler.manifests.documents import read_pasted_yaml, strip_surroundings
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item, type_name
@@ -68,6 +69,15 @@ def read_items(name: str, text: str) -> list[Item]:
         return [inner for item in read_pasted_yaml(name, text, LIMITS) for _, inner in unwrap_item(item)]
     except FileError as error:
         raise CaseError([error.fault]) from None
+
+
+def remove_surroundings(text: str) -> str:
+    """Return a lesson's YAML without the Markdown or terminal text that was pasted with it."""
+    if (stripped := strip_surroundings(text)) != text:
+        with suppress(CaseError):  # what looks like a prompt or a fence may be a line of a quoted value
+            read_items("", stripped)
+            return stripped.strip("\n") + "\n"
+    return text
 
 
 def read_and_verify_case(name: str, text: str, *, strict: bool = True) -> Lesson:

@@ -16,13 +16,21 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 from dashboard.common.uploaded_files import get_only_file
 from dashboard.common.views import PageNotFound, cluster_or_404, read_at_seq, show
 from dashboard.learn.bounds import SIZE_LIMITS
-from dashboard.learn.extract import extract_cluster, summarize_cluster
-from dashboard.learn.forms import CaseForm, get_default_node_count, list_question_types
+from dashboard.learn.extract import FEW_NODES, extract_cluster, summarize_cluster
+from dashboard.learn.forms import CaseForm, list_question_types
 from dashboard.learn.lesson import Lesson, load_library, read_lesson_text
 from dashboard.learn.masking import NAME, mask_case, restore_case
 from dashboard.learn.old_lessons import read_case_text
-from dashboard.learn.reading import MAX_BYTES, CaseError, ErrorExcerpt, build_error_excerpts, read_and_verify_case
+from dashboard.learn.reading import (
+    MAX_BYTES,
+    CaseError,
+    ErrorExcerpt,
+    build_error_excerpts,
+    read_and_verify_case,
+    remove_surroundings,
+)
 from dashboard.learn.saving import write_lesson
+from scheduler.admin.confirmations import digest_facts, is_confirming, is_outdated
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.models import Case, Cluster
 from scheduler.selectors.past import as_of
@@ -31,6 +39,8 @@ from scheduler.services.accounts.restrictions import get_visible_cases
 from scheduler.services.loading.cases import case_create, case_delete, case_replace, may_change_case
 
 RESERVED = "new"
+_CHANGED = "This lesson was changed since you opened it. Your text is kept below. Saving again overwrites that change."
+_DELETED = "This lesson was deleted since you opened it. Your text is kept below, and you can add it as a new lesson."
 View = Callable[..., HttpResponseBase]
 
 
@@ -56,15 +66,14 @@ def case_save(request: HttpRequest, cluster: str) -> HttpResponseBase:
     at = read_at_seq(request, row)
     of = summarize_cluster(row, at or row.seq)
     if request.method != "POST" or not list_question_types(of):
-        first = {"ask": next(iter(list_question_types(of)), ""), "nodes": get_default_node_count(of)}
+        first = {"ask": next(iter(list_question_types(of)), "")}
         return _render_save_form(request, row, at, CaseForm(of, initial=first))
     form = CaseForm(of, request.POST)
     if form.is_valid():
         try:
             spec = form.build_spec()
-            text = write_lesson(
-                extract_cluster(row, at or row.seq, spec.pod if spec.is_about_a_pod else "", form.max_nodes), spec
-            )
+            pod = spec.pod if spec.is_about_a_pod else ""
+            text = write_lesson(extract_cluster(row, at or row.seq, pod, form.cleaned_data["nodes"]), spec)
             lesson = read_and_verify_case(NAME, text, strict=False)  # accept any fields that the cluster's objects have
             return _save_case(request, lesson, text, row)
         except CaseError as error:
@@ -94,12 +103,16 @@ def case_new(request: HttpRequest) -> HttpResponseBase:
 @require_http_methods(["GET", "HEAD", "POST"])
 @may_make
 def case_edit(request: HttpRequest, slug: str) -> HttpResponseBase:
+    if request.method == "POST" and _is_gone(request, slug):
+        return _render_editor(request, _read_submission(request)[0], [ErrorExcerpt(_DELETED)])
     case = _get_editable_case(request, slug)
     if request.method != "POST":
         return _render_editor(
             request, read_case_text(case) if may_view_sensitive(request.user) else _mask_text(case), case=case
         )
     text, errors = _read_submission(request)
+    if is_outdated(request, _digest_case(case)):
+        errors.append(ErrorExcerpt(_CHANGED))
     if not errors:
         try:
             head = read_and_verify_case(NAME, text).head
@@ -134,7 +147,7 @@ def case_file(request: HttpRequest, slug: str) -> HttpResponse:
     if slug in load_library():
         text = read_lesson_text(slug)
     elif case := get_visible_cases(request.user).filter(slug=slug).first():
-        text = _mask_text(case)
+        text = remove_surroundings(_mask_text(case))
     else:
         raise PageNotFound(f"Lesson `{slug}` not found.", (reverse("learn"), "All lessons"))
     response = HttpResponse(text, content_type="application/yaml")
@@ -148,6 +161,15 @@ def _mask_text(case: Case) -> str:
     except CaseError:
         reason = "This lesson is not valid YAML, so it cannot be masked. An administrator can correct it."
         raise PageNotFound(reason, (reverse("learn"), "All lessons")) from None
+
+
+def _is_gone(request: HttpRequest, slug: str) -> bool:
+    """Return whether the editor's form was sent for a lesson that the user can no longer see."""
+    return is_confirming(request) and not get_visible_cases(request.user).filter(slug=slug).exists()
+
+
+def _digest_case(case: Case) -> str:
+    return digest_facts(case.pk, case.updated)
 
 
 def _get_editable_case(request: HttpRequest, slug: str) -> Case:
@@ -189,14 +211,15 @@ def _read_submission(request: HttpRequest) -> tuple[str, list[ErrorExcerpt]]:
 def _render_editor(
     request: HttpRequest, text: str, faults: list[ErrorExcerpt] | None = None, case: Case | None = None
 ) -> HttpResponse:
-    page = show(request, "learn/edit.html", "learn", text=text, faults=faults or [], case=case, most=MAX_BYTES >> 10)
+    context = {"text": text, "faults": faults or [], "case": case, "seen": case and _digest_case(case)}
+    page = show(request, "learn/edit.html", "learn", None, most=MAX_BYTES >> 10, **context)
     page.status_code = 400 if faults else 200
     return page
 
 
 def _render_save_form(request: HttpRequest, row: Cluster, at: int | None, form: CaseForm) -> HttpResponse:
-    of, shown = form.of, row if at is None else as_of(row, at)
-    limit = min(of.nodes, SIZE_LIMITS["nodes"])
-    page = show(request, "learn/save.html", "export", shown, of=of, form=form, asks=list_question_types(of), most=limit)
+    of, shown = form.of, row if at in (None, row.seq) else as_of(row, at or row.seq)
+    limits = {"few": min(of.nodes, FEW_NODES), "most": min(of.nodes, SIZE_LIMITS["nodes"])}
+    page = show(request, "learn/save.html", "export", shown, of=of, form=form, asks=list_question_types(of), **limits)
     page.status_code = 400 if form.errors else 200
     return page

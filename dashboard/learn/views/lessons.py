@@ -35,8 +35,8 @@ from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import Attempt
 from scheduler.services.accounts.access import may_create
-from scheduler.services.accounts.restrictions import Reader, get_visible_cases, inherit_restrictions
-from scheduler.services.loading.cases import may_change_case
+from scheduler.services.accounts.restrictions import Reader, get_visible_cases, inherit_restrictions, may_use_name
+from scheduler.services.loading.cases import list_case_restrictions, may_change_case
 from scheduler.services.resources.clusters import cluster_create
 from scheduler.services.running.scenarios import scenario_load
 from scheduler.services.writing.edit_marks import mark_snapshot
@@ -51,14 +51,16 @@ def learn(request: HttpRequest) -> HttpResponse:
     """List the built-in lessons by theme, and the lessons that users saved."""
     lessons = sorted(load_library().values(), key=lambda one: (THEMES.index(one.head.theme), one.number))
     themes = [(theme, list(some)) for theme, some in groupby(lessons, key=lambda one: one.head.theme)]
-    own = get_visible_cases(request.user).defer("text").select_related("user")
+    saved = get_visible_cases(request.user).defer("text").select_related("user")
+    own = [case for case in saved if case.user_id and case.user_id == request.user.pk]
+    others = [case for case in saved if case not in own]
     return show(
         request,
         "learn/list.html",
         "learn",
         themes=themes,
         total=len(lessons),
-        own=own,
+        shelves=[("Your lessons", own), ("Lessons by other users", others)],
         may_create=may_create(request.user),
     )
 
@@ -94,6 +96,7 @@ def lesson_page(request: HttpRequest, slug: str) -> HttpResponse:
     context |= {"others": [_present_manifest(one) for one in others], "before": before, "after": after, "own": case}
     context |= {"present": "present" in request.GET, "may_create": may_create(request.user)}
     context["may_change"] = case is not None and may_change_case(request.user, case)
+    context["restrictions"] = list_case_restrictions(case) if case else []
     if guess or context["present"]:
         context |= _build_result_context(request, lesson, guess)
     context |= _build_picture(lesson, is_revealed="played" in context)
@@ -189,7 +192,7 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
     if settings.grace_periods is None:  # the lesson plays without the node lifecycle, but its cluster can be edited
         settings = msgspec.structs.replace(settings, grace_periods=False)
     cluster = cluster_create(
-        next(_iterate_free_names(slug)),
+        next(_iterate_free_names(slug, request.user)),
         lesson.objects,
         seed=head.seed,
         configuration=head.configuration or None,
@@ -227,8 +230,8 @@ def get_lesson_or_404(slug: str, user: Reader = None) -> Found:
     return one
 
 
-def _iterate_free_names(slug: str) -> Iterator[str]:
-    """Yield unused cluster names for a lesson: `case-taint`, `case-taint-2` and so on."""
+def _iterate_free_names(slug: str, user: Reader) -> Iterator[str]:
+    """Yield unused cluster names for a lesson that are open to the user: `case-taint`, `case-taint-2` and so on."""
     taken = set(Cluster.objects.filter(name__startswith=f"case-{slug}").values_list("name", flat=True))
     names = (f"case-{slug}" if number == 1 else f"case-{slug}-{number}" for number in range(1, 10_000))
-    yield from (name for name in names if name not in taken)
+    yield from (name for name in names if name not in taken and may_use_name(user, name))

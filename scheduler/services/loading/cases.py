@@ -8,6 +8,7 @@ from django.db import IntegrityError, transaction
 
 from scheduler.engine.errors import Refused
 from scheduler.models import Case, Cluster
+from scheduler.models.access import Restriction
 from scheduler.services.accounts.access import may_create
 from scheduler.services.accounts.restrictions import inherit_restrictions
 
@@ -48,8 +49,13 @@ def case_delete(case: Case) -> None:
 
 
 def may_change_case(user: AbstractUser | AnonymousUser, case: Case) -> bool:
-    """Return whether the user may edit a case: they must be its author or a superuser, and allowed to create cases."""
-    return may_create(user) and (user.is_superuser or case.user_id == user.pk)
+    """Return whether the user may edit a case: one who may create cases, and is its author or manages users."""
+    return may_create(user) and (case.user_id == user.pk or user.has_perm("auth.change_user"))
+
+
+def list_case_restrictions(case: Case) -> list[Restriction]:
+    """Return the access restrictions that a case inherits from the clusters that it was made from."""
+    return list(Restriction.objects.filter(cluster_name__in=case.ancestors.values("name")).order_by("cluster_name"))
 
 
 def _find_unused_slug(title: str, taken: Container[str]) -> str:

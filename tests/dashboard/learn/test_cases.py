@@ -5,7 +5,7 @@ import json
 import msgspec
 import pytest
 import yaml
-from django.contrib.auth.models import Permission
+from django.contrib.auth.models import Group, Permission
 from django.test import Client
 
 from dashboard.learn.bounds import SIZE_LIMITS
@@ -21,6 +21,8 @@ from dashboard.learn.saving import LessonSpec, write_lesson
 from scheduler import services, store
 from scheduler.engine.settings import Settings
 from scheduler.models import Case, Cluster
+from scheduler.services.accounts.restrictions import restrict_cluster
+from scheduler.services.loading.imports import autoscaled_create
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 HEAD = """apiVersion: podium.dev/v1
@@ -192,6 +194,80 @@ def test_of_a_large_cluster_the_nodes_that_matter_most_are_taken(db, school):
     assert len(nodes) == 4
     assert {"node-0", "node-1"} & set(nodes)
     assert load_outcome(lesson).answer in nodes
+
+
+def test_by_default_a_lesson_has_as_many_nodes_as_fit_and_only_what_concerns_them(db, school, monkeypatch):
+    def service(name, app):
+        spec = {"selector": {"app": app}, "ports": [{"port": 80}]}
+        return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}
+
+    big = a_pod("big", cpu="99")
+    big["metadata"]["labels"] = {"app": "big"}
+    a_cluster(nodes=6, pods=0, bound=0, name="demo", more=[big, service("own", "big"), service("other", "db")])
+    monkeypatch.setitem(SIZE_LIMITS, "objects", 5)
+    assert school.post("/c/demo/case/", wish(nodes="")).status_code == 302
+    lesson = find_lesson(Case.objects.get().slug).lesson
+    assert len(lesson.node_names) == 3
+    assert [one["metadata"]["name"] for one in lesson.objects if one["kind"] == "Service"] == ["own"]
+
+
+@pytest.mark.slow
+def test_a_lesson_waits_for_the_node_that_an_autoscaler_launches(db, school):
+    autoscaled_create()
+    pod = school.get("/c/autoscaled/case/").context["of"].waiting[1]
+    saved = school.post("/c/autoscaled/case/", wish(pod=pod, nodes=""), follow=True)
+    assert "answer is a new node." in saved.text
+    assert 'data-right="yes"' in school.get(saved.request["PATH_INFO"], {"guess": "a new node"}).text
+
+
+def test_the_form_saves_the_moment_that_it_showed(db, school):
+    cluster = a_cluster(nodes=1, pods=1, bound=0, name="demo")
+    assert f'action="?at={cluster.seq}"' in school.get("/c/demo/case/").text
+    services.cycle_step(cluster.pk)
+    assert school.post(f"/c/demo/case/?at={cluster.seq}", wish(pod="default/web-0", nodes="")).status_code == 302
+
+
+def test_a_lesson_of_a_restricted_cluster_says_who_can_open_it(cluster, school):
+    assert "restricted cluster" not in school.post("/c/demo/case/", wish(), follow=True).text
+    restrict_cluster("demo", ["operator"])
+    assert "administrators and members of operator." in school.get(Case.objects.get().get_absolute_url()).text
+
+
+def test_a_lesson_opens_under_a_name_that_the_user_may_see(db, client, django_user_model):
+    student = django_user_model.objects.create_user("student")
+    student.groups.add(Group.objects.get(name="operator"))
+    client.force_login(student)
+    restrict_cluster("case-fragments", ["admin"])
+    assert client.post("/learn/fragments/open/").url == "/c/case-fragments-2/"
+
+
+def test_the_role_admin_sees_whose_a_lesson_is_and_can_delete_it(client, teacher, django_user_model):
+    Case.objects.create(slug="mine", title="Mine", question="?", text=GOOD, user=teacher)
+    head = django_user_model.objects.create_user("head")
+    head.groups.add(Group.objects.get(name="admin"))
+    for user, heading in ((teacher, "Your lessons"), (head, "Lessons by other users")):
+        client.force_login(user)
+        assert [title for title, cases in client.get("/learn/").context["shelves"] if cases] == [heading]
+    client.post("/learn/mine/delete/")
+    assert not Case.objects.exists()
+
+
+def test_an_edit_survives_a_change_and_the_deletion_of_its_lesson(db, school):
+    school.post("/learn/new/", {"text": GOOD})
+    fields = {"seen": school.get("/learn/mine/edit/").context["seen"], "text": GOOD.replace("Mine", "Slower")}
+    school.post("/learn/mine/edit/", {"text": GOOD.replace("Mine", "Faster")})
+    changed = school.post("/learn/mine/edit/", fields)
+    assert ("was changed since" in changed.text, Case.objects.get().title) == (True, "Faster")
+    school.post("/learn/mine/edit/", fields | {"seen": changed.context["seen"]})
+    assert Case.objects.get().title == "Slower"
+    school.post("/learn/mine/delete/")
+    deleted = school.post("/learn/mine/edit/", fields).text
+    assert all(words in deleted for words in ("was deleted since", "title: Slower", 'action="/learn/new/"'))
+
+
+def test_a_pasted_lesson_is_downloaded_without_its_markdown(db, school):
+    school.post("/learn/new/", {"text": f"Try this:\n\n```yaml\n{GOOD}```\nThanks!"})
+    assert school.get("/learn/mine.yaml").text == GOOD
 
 
 def test_nothing_waits_nothing_to_ask(db, school):
