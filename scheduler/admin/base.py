@@ -15,11 +15,12 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from scheduler.admin.confirmations import is_confirming, list_object_facts
+from scheduler.admin.deleted_objects import DELETED, convert_to_addition
 from scheduler.admin.drawer import DrawerAdmin, get_past_cluster, is_in_drawer, refuse_past
 from scheduler.admin.fields import is_editable
 from scheduler.admin.history import entries
 from scheduler.admin.lists import ListAdmin, ModelAdmin, format_sentence, without_links
-from scheduler.admin.navigation import find_current_cluster
+from scheduler.admin.navigation import find_current_cluster, set_current_cluster
 from scheduler.admin.past_tables import get_shown_cluster, read_shown_state
 from scheduler.admin.read_only import ReadOnlyForm, viewed
 from scheduler.admin.redirects import ReturningAdmin, link
@@ -36,6 +37,7 @@ from scheduler.models.objects import ObjectModel
 from scheduler.models.protection import refuse_dangling_keys
 from scheduler.services import objects_delete
 from scheduler.services.accounts.access import may_view_sensitive
+from scheduler.services.accounts.restrictions import get_visible_clusters
 from scheduler.services.edits.history import edit_undo, versions
 from scheduler.services.resources.dependents import count_by_kind, find_dependents
 from scheduler.services.resources.objects import ObjectModified, save_objects
@@ -271,6 +273,8 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         self, request: HttpRequest, object_id: str | None = None, form_url: str = "", extra_context: Any = None
     ) -> HttpResponse:
         """Handle the change form. If a service rejects the save, redisplay the user's input with the error."""
+        if object_id and request.POST.get("base") == "" and self.get_object(request, object_id) is None:
+            object_id = None  # the add form of `_offer_deleted`, whose scripts post to the address that it stands at
         if "_hints" in request.POST:
             return self.answer_hints(request, object_id)
         if "_preview" in request.POST:
@@ -278,6 +282,8 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         if is_in_drawer(request):
             self.require_editable(request, object_id)
         obj = self.get_object(request, object_id) if object_id else None
+        if object_id and obj is None and (offer := self._offer_deleted(request, extra_context)):
+            return offer
         if obj and self.has_view_or_change_permission(request, obj) and not is_editable(obj.manifest):
             return self._show_oversized(request, obj)
         context = self.form_context(obj, extra_context) | {"tab": request.POST.get("tab")}
@@ -292,6 +298,17 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
                 if attempt or not isinstance(error, ObjectModified):  # on the first conflict, the form merges the edits
                     request.podium_fault = str(error)  # type: ignore[attr-defined]
         return ModelAdmin.changeform_view(self, request, object_id, form_url, context)
+
+    def _offer_deleted(self, request: HttpRequest, extra_context: Any) -> HttpResponse | None:
+        """Show what was saved for a deleted object in the add form. Return None if the request has no such input."""
+        fields = convert_to_addition(request.POST)
+        if fields is None or "_check" in fields or not self.has_add_permission(request):
+            return None
+        request.POST, request.podium_fault = fields, DELETED  # type: ignore[assignment, attr-defined]
+        cluster = get_visible_clusters(request.user).filter(pk=parse_whole_number(fields.get("cluster", ""))).first()
+        set_current_cluster(request, cluster)
+        address = reverse(f"admin:{self.opts.app_label}_{self.opts.model_name}_add", query=request.GET)
+        return self.changeform_view(request, None, address, extra_context)
 
     def _show_oversized(self, request: HttpRequest, obj: Any) -> HttpResponse:
         """Show where to change an object that is too large for the form."""
