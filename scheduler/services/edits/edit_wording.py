@@ -16,7 +16,7 @@ from scheduler.engine.events import parse_subject_key, read_termination
 from scheduler.engine.formatting import count, format_name, join_words
 from scheduler.engine.framework.cluster_event import FORCE_ACTIVATE
 from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
-from scheduler.engine.objects.base import SYSTEM_NAMESPACES
+from scheduler.engine.objects.base import SYSTEM_NAMESPACES, get_nested
 from scheduler.engine.objects.field_sets import remove_managers
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
 from scheduler.models import Cluster, Event
@@ -57,6 +57,7 @@ _IMPLIED = {
 _COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
 _CORDON, _SCALE = "Cordon", "Scale from "
 _MAX_COMPARED = 10
+_VERSION_FIELDS = {"metadata.generation", "metadata.resourceVersion"}
 _FIELDS = {
     "nodeSelector": "node selector",
     "topologySpreadConstraints": "spread",
@@ -295,11 +296,26 @@ def _list_own_taints(spec: dict[str, Any]) -> list[dict[str, Any]]:
     return [taint for taint in spec.get("taints") or () if taint.get("key") != UNSCHEDULABLE_TAINT.key]
 
 
+def _add_scheduling(logged: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
+    """Return a pod's last `logged` manifest with what cycles have set since, which its `new` manifest repeats.
+
+    No update sets a pod's node, and one that changes its status changes nothing else.
+    """
+    old: dict[str, Any] = merge_patch(logged, {"spec": {"nodeName": get_nested(new, "spec").get("nodeName")}})
+    paths = set(changed_paths(old, new)) - _VERSION_FIELDS
+    if all(path.partition(".")[0] == "status" for path in paths):
+        return old
+    old.pop("status", None)
+    return old | ({"status": new["status"]} if "status" in new else {})
+
+
 def _compare_versions(row: Event) -> Update:
     old, new = remove_managers(load_previous_manifest(row)), remove_managers(row.payload["manifest"])
+    if row.payload["object_kind"] == "Pod":
+        old = _add_scheduling(old, new)
     was, now = old.get("spec") or {}, new.get("spec") or {}
     old, new = {**old, "spec": was}, {**new, "spec": now}
-    paths = set(changed_paths(old, new)) - {"metadata.generation", "metadata.resourceVersion"}
+    paths = set(changed_paths(old, new)) - _VERSION_FIELDS
     if "spec.unschedulable" not in paths:
         return Update(old, new, "", paths)
     paths.remove("spec.unschedulable")
