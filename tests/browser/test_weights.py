@@ -33,7 +33,10 @@ def test_a_weight_is_previewed_discarded_and_tried_now_or_in_the_past(visit, wri
     expect(first).to_have_text("node-b1")
     assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
-    page.keyboard.press("Escape")
+    page.locator("[data-node=node-b1] [data-action=score][data-plugin=NodeResourcesFit]").click()
+    expect(page.locator("explain-card")).to_contain_text("46 × 2 = 92")
+    page.locator(".rows-dock").get_by_role("button", name="Close").click()
+    field.press("Escape")
     expect(first).to_have_text("node-a1")
     expect(field).to_have_value("1")
 

@@ -76,7 +76,7 @@ function buildBody(cell, open) {
   const weight = buildPart(
     'Weight',
     '',
-    h('span', { class: 'mono' }, `${cell.normalized} × ${cell.weight} = `, h('b', {}, cell.weighted)),
+    h('span', { class: 'mono' }, `${cell.normalized} × ${cell.weight} = `, h('b', {}, cell.normalized * cell.weight)),
   );
   if (cell.hasTotal) weight.append(h('button', { class: 'rows-link', type: 'button', onclick: () => open() }, 'Total'));
   return h('div', { class: 'explain-parts' }, parts, weight);

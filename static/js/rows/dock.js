@@ -55,7 +55,8 @@ export class ScoreDock {
       this.card.update({ explained: { node, algorithm: plugin, title: column.title, error: column.error } });
     } else {
       const isReduced = scores.algorithms.every((other) => !other.normalizes || parts.has(getReduceKey(other)));
-      const known = { title: column.title, normalizes: column.normalizes, hasTotal: Boolean(scores.rows.totals) };
+      const { title, normalizes, weight } = column; // the weight may be an unsaved one, which the server lacks
+      const known = { title, normalizes, weight, hasTotal: Boolean(scores.rows.totals) };
       this.load(url, { node, algorithm: column.name }, isReduced ? known : { ...known, normalized: null });
     }
     this.card.hidden = false;
