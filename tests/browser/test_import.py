@@ -1,6 +1,8 @@
 """Bringing a cluster in the browser: a file or text, its progress, its faults, and the way to the board."""
 
+# ruff: noqa: F811
 import json
+import re
 from typing import Any
 
 import pytest
@@ -8,6 +10,7 @@ from playwright.sync_api import expect
 
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, too_wide, violations_in_both
+from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.scheduler.builders import a_node, a_pod
 
 
@@ -51,6 +54,20 @@ def test_file_becomes_a_board(visit, writer, dump):
     page.get_by_text("Affected objects").click()
     page.get_by_role("link", name="Show on the board").click()
     expect(page.locator("selection-dock")).to_contain_text("would fit on none of 1 node")
+
+
+def test_a_live_context_becomes_a_board(visit, writer, api, settings):
+    settings.PODIUM_KUBECONFIG = str(api.kubeconfig)
+    api.put(PODS, a_pod("waiting"), "ADDED")
+    page = visit().log_in().open("/import/")
+    page.get_by_text("Import from a live cluster").click()
+    page.get_by_label("Context of the server's kubeconfig").select_option("prod")
+    expect(page.get_by_label("Replace an existing")).to_have_accessible_description(re.compile("what-if analyses"))
+    page.get_by_role("button", name="Import", exact=True).click()
+    page.get_by_role("link", name="Open the board").click()
+    page.get_by_role("button", name="Step", exact=True).click()
+    expect(page.locator("#status-sentence")).to_contain_text("default/waiting goes to n1")
+    assert "/c/prod/" in page.url
 
 
 def drop(page: Any, *paths: Any, target: str = "[data-drop-zone] h2") -> None:
