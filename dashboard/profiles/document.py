@@ -30,6 +30,7 @@ class Document:
     saved: str
     errors: list[str] = field(default_factory=list)
     notices: list[Notice] = field(default_factory=list)
+    is_converted: bool = False  # `text` has the unsaved changes of the forms
     adds_default: bool = True  # a cluster from which the user has removed that profile does not get it back
 
     @property

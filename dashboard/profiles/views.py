@@ -79,6 +79,8 @@ def profile_page(request: HttpRequest, cluster: str) -> HttpResponseBase:
     if request.POST.get("form") in ("settings", "autoscalers"):
         errors = FormErrors()
         return submit_form(request, row, errors) or _render_editor(request, edited, status=400, errors=errors)
+    if request.POST.get("try") == "yaml":
+        return _show_as_yaml(request, edited)
     save = _save_yaml if "document" in request.POST else _save_forms
     return save(request, edited) or _render_editor(request, edited, status=400)
 
@@ -153,6 +155,19 @@ def _save_forms(request: HttpRequest, edited: Edited) -> HttpResponse | None:
         except Refused as error:
             forms[0].error = str(error)
     return None
+
+
+def _show_as_yaml(request: HttpRequest, edited: Edited) -> HttpResponse:
+    """Show the editor with the submitted forms' changes in the YAML field, and save nothing."""
+    for form in edited.forms:
+        fill_form(form, request.POST.dict())
+    if request.POST.get("base", edited.base) != edited.base:
+        edited.forms[0].error = MEANWHILE + _describe_unsaved(edited.forms, edited.profiles)
+    if any(form.wrong for form in edited.forms):
+        return _render_editor(request, edited, status=400)
+    edited.document.text = build_document(apply_forms(edited.configuration, edited.forms, edited.profiles)).text
+    edited.document.is_converted = True
+    return _render_editor(request, edited)
 
 
 def _try_configuration(request: HttpRequest, row: Cluster, configuration: dict[str, Any]) -> HttpResponse:

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
-from tests.browser.conftest import elsewhere
+from tests.browser.conftest import click_and_load, elsewhere
 from tests.scheduler.builders import a_cluster, a_pod
 
 
@@ -36,6 +36,38 @@ def test_weights_are_saved_as_an_event_and_used_by_the_next_cycle(visit, cluster
     page.goto(f"{visitor.site.url}/healthz")  # so that no open page loses its session
     visitor.context.clear_cookies()
     visitor.open("/c/demo/")
+    expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
+
+
+def test_the_browsers_back_returns_to_a_filled_form(visit, cluster, writer):
+    visitor = visit().log_in()
+    for path, field, text, control in (
+        ("profiles/", "[name$=NodeResourcesFit-weight]", "7", "a[data-try]"),
+        ("what-if/?question=drain", "#drain-nodes", "node-1", ".what-if-question .button-primary"),
+    ):
+        page = visitor.open(f"/c/demo/{path}")
+        page.locator(field).fill(text)
+        click_and_load(page.locator(control))
+        expect(page.locator("[data-progress]")).to_have_count(0)
+        page.go_back()
+        expect(page.locator(field)).to_have_value(text)
+        page.locator(field).fill("1")  # so that leaving asks nothing
+
+
+def test_the_yaml_has_a_preset_that_is_not_saved_yet(visit, cluster, writer):
+    page = visit().log_in().open("/c/demo/profiles/")
+    document, save = page.get_by_label("Configuration as YAML"), page.get_by_role("button", name="Save YAML")
+    preset = page.get_by_role("button", name="Bin packing")
+    preset.click()
+    click_and_load(page.get_by_role("link", name="As YAML"))
+    expect(document).to_be_focused()
+    document.fill(f"{document.input_value()}podMaxBackoffSeconds: 20\n")
+    click_and_load(save)
+    expect(preset).to_have_attribute("aria-pressed", "true")
+    expect(page.get_by_label("Max backoff, s")).to_have_value("20")
+    page.get_by_label("Weight of NodeResourcesFit").fill("7")
+    click_and_load(save)
+    expect(page.get_by_text("unsaved changes")).to_be_hidden()
     expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
 
 

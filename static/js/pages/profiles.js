@@ -4,12 +4,23 @@ import { fetchPage, followPage, showPage } from '../page-refresh.js';
 
 const forms = ['profiles', 'settings', 'autoscalers', 'document'].map((id) => document.getElementById(id));
 const [form] = forms;
+const yamlForm = forms.at(-1);
 const presets = JSON.parse(document.getElementById('presets').textContent);
 let settled = []; // forms that are being sent or discarded
 
 const isSwitch = (field) => field.type === 'checkbox';
 const textOf = (field) => (isSwitch(field) && !field.checked ? '' : field.value.trim());
 const isChanged = (part) => [...part.querySelectorAll('[data-saved]')].some((one) => textOf(one) !== one.dataset.saved.trim());
+
+// "As YAML" returns the page with the fields' changes also in the YAML. They then differ only by what is typed since.
+const isConverted = () => yamlForm.querySelector('[data-converted]') !== null;
+const isTouched = (one) => {
+  if (one.options) return [...one.options].some((option) => option.defaultSelected && !option.selected);
+  return isSwitch(one) ? one.checked !== one.defaultChecked : one.value !== one.defaultValue;
+};
+const isYamlEdited = () => (isConverted() ? isTouched(yamlForm.elements.document) : isChanged(yamlForm));
+const isInYaml = () => isConverted() && ![...form.querySelectorAll('[data-saved]')].some(isTouched);
+const findEdited = (some) => (isInYaml() && isYamlEdited() ? yamlForm : some.find(isChanged));
 
 // [field, text] for each field that the preset of this button fills.
 function filledBy(button) {
@@ -24,7 +35,7 @@ function mark() {
   const told = document.getElementById('p-unsaved');
   if (!told) return;
   told.hidden = !forms.some(isChanged);
-  document.getElementById('p-save').setAttribute('form', (forms.find(isChanged) ?? form).id);
+  document.getElementById('p-save').setAttribute('form', (findEdited(forms) ?? form).id);
   for (const row of form.querySelectorAll('[data-row]')) row.toggleAttribute('data-changed', isChanged(row));
   for (const button of form.querySelectorAll('[data-preset]')) button.setAttribute('aria-pressed', filledBy(button).every(holds));
 }
@@ -59,18 +70,34 @@ for (const one of forms) {
   one.addEventListener('input', mark);
   one.addEventListener('submit', () => {
     settled = [one];
+    if (one === form && !isYamlEdited()) settled.push(yamlForm);
+    if (one === yamlForm && isInYaml() && !form.querySelector('[data-changed] [name$="-own"]')) settled.push(form);
   });
 }
+yamlForm.addEventListener('submit', (event) => {
+  if (!isChanged(form) || isYamlEdited()) return;
+  event.preventDefault(); // the fields have all the changes
+  form.requestSubmit();
+});
 document.addEventListener('click', ({ target }) => {
   if (target.closest('[data-discard]')) settled = forms;
 });
-document.addEventListener('click', (event) => {
-  const edited = event.target.closest('[data-try]') && [form, forms.at(-1)].find(isChanged);
-  if (!edited) return; // the link then offers the presets
-  event.preventDefault();
-  const submitter = edited.appendChild(h('button', { name: 'try', hidden: true }));
+// A browser replaces this page in its history if a script submits to the same address, so the address differs.
+function submitUnsaved(edited, value) {
+  const address = new URL(edited.action);
+  address.searchParams.set('unsaved', value);
+  const submitter = edited.appendChild(h('button', { name: 'try', value, formaction: address.href, hidden: true }));
   edited.requestSubmit(submitter);
   submitter.remove();
+}
+
+document.addEventListener('click', (event) => {
+  const edited = event.target.closest('[data-try]') && findEdited([form, yamlForm]);
+  const isToYaml = event.target.closest('[data-as-yaml]') && isChanged(form) && !isInYaml() && !isYamlEdited();
+  if (!edited && !isToYaml) return; // the links then lead to the presets and to the YAML
+  event.preventDefault();
+  if (edited) submitUnsaved(edited, 'pods');
+  else submitUnsaved(form, 'yaml');
 });
 addEventListener('beforeunload', (event) => {
   if (forms.some((one) => !settled.includes(one) && isChanged(one))) event.preventDefault();
