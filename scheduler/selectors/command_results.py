@@ -44,6 +44,8 @@ class CommandResult(NamedTuple):
     updated: frozenset[ObjectKey]  # the objects with a new spec
     was_at_rest: bool  # before the change; if not, the table also has what would have happened anyway
     preempting_cycle: int | None
+    has_written: bool  # whether the change has written an object, and not only settings
+    is_as_foreseen: bool  # whether the run has reached the end of the change's saved forecast
 
 
 @dataclass
@@ -82,7 +84,8 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
     played.lives.forget_withdrawn(group_commands(edits)[-1][0].first_seq)
     forecast = read_effects(cluster, edits[-1])
     is_as_foreseen = any(event.at_us == forecast.end_us for event in events)  # `--until idle` can lead elsewhere
-    groups = forecast.groups if is_as_foreseen and forecast.has_ended(after.recorded_us, seq) else ()
+    is_as_foreseen = is_as_foreseen and forecast.has_ended(after.recorded_us, seq)
+    groups = forecast.groups if is_as_foreseen else ()
     own_seqs = {seq for edit in edits for seq in range(edit.first_seq, edit.last_seq + 1)}
     written = list_written_keys(event for event in events if event.seq in own_seqs)
     updated = frozenset(key for key in written if is_updated(before.cluster.get(*key), after.cluster.get(*key)))
@@ -101,6 +104,8 @@ def _read_result(cluster: Cluster, edits: Sequence[Edit], seq: int) -> CommandRe
         updated=updated,
         was_at_rest=has_run_ended(cluster_id, before, first_seq - 1),
         preempting_cycle=next((cycle.number for cycle in cycles if cycle.decision.get("victims")), None),
+        has_written=bool(written),
+        is_as_foreseen=is_as_foreseen,
     )
 
 

@@ -305,6 +305,8 @@ def _judge_result(
         is_worse = bool(row and row.is_harmed) if result else _is_worse(line, has_edit=bool(log.change_rows))
         if (is_worse and (harmed is None or owner in harmed)) or (owner in failing and line.arrived):
             place = Place.WORSE
+        elif place is Place.WORSE and affected is not None and owner not in affected:
+            place = Place.GONE  # a bare pod that would have been lost anyway
         elif is_lacking and not log.change_rows:
             place = Place.TROUBLED
         elif place in (Place.WAITING, Place.UNCHANGED):

@@ -90,6 +90,8 @@ class _Report:
         subjects, groups = self._subjects, self._groups
         if not subjects:
             return ""
+        if own := self._describe_own_effect():
+            return own
         if self._is_only_preemption():
             return self._describe_group(groups[0])
         if len(subjects) == 1:
@@ -103,6 +105,16 @@ class _Report:
             return self._describe_group(groups[0])
         self._told.clear()
         return self._qualify_cause(f"{named} {'are worse off' if self._is_worse else 'changed'}.")
+
+    def _describe_own_effect(self) -> str:
+        """Return what the forecast has found a change of the scheduler to do, if the run has borne it out, or else "".
+
+        The pods that waited before such a change get a node without it too, so the run alone cannot tell its effect.
+        """
+        result = self._result
+        if result.was_at_rest or result.has_written or self._is_worse or not result.is_as_foreseen:
+            return ""
+        return self._outcome.played_heading if self._outcome else ""
 
     def _is_only_preemption(self) -> bool:
         """Return whether each subject is a victim or a preemptor in the result's preemptions."""

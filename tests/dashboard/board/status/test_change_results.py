@@ -5,16 +5,18 @@ import re
 import pytest
 
 from scheduler import services
+from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
+from scheduler.services.loading.imports import DEMOS
 from scheduler.services.loading.production_demo import create_production
 from tests.agreement.change_cases import build_object
 from tests.agreement.change_results import SPARE_NODES, read_shown
 from tests.dashboard.board.dock.builders import create_settled, send_edit
 from tests.dashboard.board.edits.editing import import_objects, read_log
-from tests.dashboard.board.edits.forecasting import finish_run
+from tests.dashboard.board.edits.forecasting import finish_run, run_edit
 from tests.dashboard.board.frames.fetching import fetch_late_frame, fetch_status
 from tests.dashboard.board.picture.drawing import build_workload, read_picture
 from tests.dashboard.board.status.status_line import read_detail, read_note, read_sentence, read_text
@@ -185,7 +187,7 @@ def test_undo_returns_to_the_result_of_the_earlier_edits_and_simulates_nothing(a
     first = services.objects_apply(cluster.pk, [build_workload("web", 2)])
     services.objects_apply(cluster.pk, [build_workload("web", 3)])
     with monkeypatch.context() as patches:
-        patches.setattr("scheduler.services.writing.remaining_steps.has_steps_left", None)
+        patches.setattr("scheduler.services.writing.remaining_steps.needs_controllers", None)
         services.cluster_reset(cluster.pk, first.last_seq)
     assert read_headline(admin_client) == "Added default/web. 2 pods of default/web would go to 2 nodes."
 
@@ -341,3 +343,11 @@ def test_pods_that_waited_and_added_ones_are_counted_together(admin_client):
     services.objects_apply(cluster.pk, [build_workload("web", 5)])
     finish_run(cluster)
     assert read_headline(admin_client).endswith("Since then, 4 pods of default/web went to 4 nodes.")
+
+
+@pytest.mark.slow
+def test_a_changed_weight_is_not_credited_with_what_happens_without_it(admin_client):
+    cluster = DEMOS["tour"]()
+    plugins = {"score": {"enabled": [{"name": "NodeResourcesFit", "weight": 2}]}}
+    run_edit(cluster, services.profile_change(cluster.pk, DEFAULT_DOCUMENT | {"profiles": [{"plugins": plugins}]}))
+    assert read_headline(admin_client, "tour").endswith("2. shop/checkout and 1 pod of shop/web went to other nodes.")
