@@ -94,6 +94,11 @@ class ApiToken(models.Model):
         return "needs login" if is_login_overdue(self.user) else "active"
 
 
+def name_kubeconfig_token(cluster_name: str) -> str:
+    """Return the name of a kubeconfig's token. Stored tokens have it, and it records the name in their address."""
+    return f"kubectl for {cluster_name}"
+
+
 class OidcIdentity(models.Model):
     """Links a user to an account at an OpenID Connect provider."""
 

@@ -4,12 +4,11 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from django.apps import apps
-from django.core.exceptions import ValidationError
 from django.core.validators import RegexValidator
 from django.db import models, transaction
 from django.urls import reverse
 
-from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.errors import Refused
 from scheduler.models.fields import OrderedJSONField
 from scheduler.models.protection import refuse_protected
 from scheduler.models.relation_queries import RelationQuerySet
@@ -34,14 +33,6 @@ def _refuse_head_columns(names: Iterable[str]) -> None:
             raise Refused(
                 f"Cluster.{name} follows the log. Call take_step(), clock_advance() or undo() of scheduler.services."
             )
-
-
-def _check_name(name: str) -> None:
-    """Pages link to each cluster by its name, so one without a URL would break them."""
-    try:
-        DNS_LABEL(name)
-    except ValidationError as error:
-        raise Invalid(error.messages[0], "name") from None
 
 
 def _lock_for_deletion(cluster_ids: list[int]) -> None:
@@ -73,9 +64,16 @@ class _ClusterQuerySet(models.QuerySet["Cluster"]):
 
     def update(self, **values: Any) -> int:
         _refuse_head_columns(values)
-        if isinstance(values.get("name"), str):
-            _check_name(values["name"])
-        return super().update(**values)
+        if "name" not in values:
+            return super().update(**values)
+        name = values.pop("name")
+        with transaction.atomic():
+            expression = name if hasattr(name, "resolve_expression") else models.Value(name)
+            names = dict(self.values_list("pk", expression))
+            for cluster_id, new_name in names.items():
+                get_writer().rename_cluster(cluster_id, new_name)
+            Cluster.objects.filter(pk__in=names).update(**values)
+        return len(names)
 
     def bulk_update(self, objs: Iterable[Any], fields: Iterable[str], batch_size: int | None = None) -> int:
         names = list(fields)
@@ -211,9 +209,10 @@ class Cluster(TrackedModel):
         names = changed if update_fields is None else list(update_fields)
         _refuse_head_columns(name for name in names if name in changed)
         names = [name for name in names if name not in _HEAD_COLUMNS]
-        if "name" in names:
-            _check_name(self.name)
-        super().save(using=using, update_fields=names)
+        with transaction.atomic():
+            if "name" in names:
+                get_writer().rename_cluster(self.pk, self.name)
+            super().save(using=using, update_fields=names)
         record_pending_write()
         self._mark_saved(self._list_columns(names))
 

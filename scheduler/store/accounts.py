@@ -6,7 +6,7 @@ from typing import Any
 from django.contrib.auth.models import User
 
 from scheduler.models import Cluster
-from scheduler.models.access import ApiToken, OidcIdentity, Ownership
+from scheduler.models.access import ApiToken, OidcIdentity, Ownership, name_kubeconfig_token
 from scheduler.store.queries import Columns, format_placeholders, read_rows
 
 _TOKEN, _USER, _IDENTITY = Columns(ApiToken), Columns(User), Columns(OidcIdentity)
@@ -19,12 +19,17 @@ _TOKEN_BY_DIGEST = f"SELECT {_TOKEN_COLUMNS} FROM {_TOKENS} WHERE digest = %s"
 
 
 def find_token(digest: str, cluster_name: str | None) -> ApiToken | None:
-    """Return a token of this cluster, or for None of the REST API, with its user. Either may be inactive."""
+    """Return a token of this cluster, or for None of the REST API, with its user. Either may be inactive.
+
+    A kubeconfig has the name that the cluster had when its token was made, so that name counts too.
+    """
     if cluster_name is None:
         rows = read_rows(f"{_TOKEN_BY_DIGEST} AND cluster_id IS NULL", digest)
     else:
         named = f"SELECT id FROM {Cluster._meta.db_table} AS named WHERE named.name = %s"
-        rows = read_rows(f"{_TOKEN_BY_DIGEST} AND cluster_id = ({named})", digest, cluster_name)
+        is_for_name = f"cluster_id = ({named}) OR cluster_id IS NOT NULL AND {_TOKEN.table}.name = %s"
+        token_name = name_kubeconfig_token(cluster_name)
+        rows = read_rows(f"{_TOKEN_BY_DIGEST} AND ({is_for_name})", digest, cluster_name, token_name)
     return _build_token(rows[0]) if rows else None
 
 

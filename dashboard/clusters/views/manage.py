@@ -1,4 +1,4 @@
-"""List, edit, delete and search clusters."""
+"""List, edit, rename, delete and search clusters."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -37,14 +37,16 @@ from scheduler.selectors.clock import present_us
 from scheduler.selectors.inventory import get_pools, get_workloads
 from scheduler.selectors.past import rows_of
 from scheduler.selectors.problems import peek_problem_count
-from scheduler.services.accounts.access import may_delete, may_restrict, may_write
+from scheduler.services.accounts.access import may_delete, may_rename, may_restrict, may_write
 from scheduler.services.accounts.restrictions import (
     DemoVisitor,
+    check_cluster_name,
     get_visible_clusters,
     get_visible_jobs,
     list_restrictions,
 )
-from scheduler.services.resources.clusters import cluster_delete, cluster_describe
+from scheduler.services.resources.cluster_names import cluster_rename
+from scheduler.services.resources.clusters import cluster_delete, cluster_describe, validate_cluster
 from scheduler.services.writing.write_failures import correct_run_state
 
 EACH = 6
@@ -97,7 +99,7 @@ def _count_by_cluster(rows: QuerySet[Any]) -> dict[int, int]:
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def cluster_edit(request: HttpRequest, cluster: str) -> HttpResponse:
-    """Show the forms to edit a cluster's description and to delete the cluster. Save the description on POST."""
+    """Show the forms to describe, rename and delete a cluster. Save the description on POST."""
     row = cluster_or_404(cluster)
     if not (may_write(request.user) or may_delete(request.user)):
         raise PermissionDenied("You do not have permission to change clusters.")
@@ -118,6 +120,25 @@ def cluster_edit(request: HttpRequest, cluster: str) -> HttpResponse:
         return _render_edit_page(request, row, description, fault=str(refusal), status=409)
     messages.success(request, f"Saved the description of {row.name}.")
     return redirect("home")
+
+
+@require_POST
+def rename_cluster(request: HttpRequest, cluster: str) -> HttpResponse:
+    """Give the cluster the name `new_name`, and lead to its board."""
+    row, name = cluster_or_404(cluster), request.POST.get("new_name", "").strip()
+    if not may_rename(request.user):
+        raise PermissionDenied("You do not have permission to rename clusters.")
+    try:
+        validate_cluster(Cluster(name=name), replace=True)
+        check_cluster_name(request.user, name)
+        cluster_rename(row.pk, name)
+    except Invalid as error:
+        return _render_edit_page(request, row, row.description, name_fault=error.message, status=400)
+    except Refused as refusal:
+        return _render_edit_page(request, row, row.description, name_fault=str(refusal), status=409)
+    if name != row.name:
+        messages.success(request, f"Renamed {row.name} to {name}.")
+    return redirect("board", name)
 
 
 @require_POST
@@ -142,9 +163,16 @@ def cluster_remove(request: HttpRequest, cluster: str) -> HttpResponse:
 
 
 def _render_edit_page(
-    request: HttpRequest, row: Cluster, description: str, *, fault: str = "", refusal: str = "", status: int = 200
+    request: HttpRequest,
+    row: Cluster,
+    description: str,
+    *,
+    fault: str = "",
+    name_fault: str = "",
+    refusal: str = "",
+    status: int = 200,
 ) -> HttpResponse:
-    """Render the cluster's edit page, with any errors from the description form and the delete form."""
+    """Render the cluster's edit page, with any errors from its forms for the description, the name and the deletion."""
     seen_cluster = digest_facts(list_cluster_facts(row))
     counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod)}
     counts["Event"] = row.seq and row.seq - store.first_seq(row.pk) + 1
@@ -156,10 +184,13 @@ def _render_edit_page(
         row,
         description=description,
         fault=fault,
+        new_name=request.POST.get("new_name", row.name),
+        name_fault=name_fault,
         refusal=refusal,
         counts=counts,
         can_write=may_write(request.user),  # a mirror's description can be changed too
         may_delete=may_delete(request.user),
+        may_rename=may_rename(request.user),
         may_restrict=may_restrict(request.user),
         restrictions=restrictions,
         own_restriction=next((one for one in restrictions if one.cluster_name == row.name), None),

@@ -25,6 +25,11 @@ def may_create(user: AbstractUser | AnonymousUser) -> bool:
     return bool(user.is_authenticated and user.is_active and user.has_perm(IMPORT))
 
 
+def may_rename(user: AbstractUser | AnonymousUser) -> bool:
+    """Return whether the user may rename clusters. As a branch does, that takes a new name."""
+    return may_write(user) and may_create(user)
+
+
 def may_view_sensitive(user: AbstractUser | AnonymousUser, cluster_id: int | None = None) -> bool:
     """Return whether the user may see the sensitive values of this cluster or, without one, of any."""
     if not (user.is_authenticated and user.is_active):

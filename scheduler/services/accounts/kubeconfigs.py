@@ -7,6 +7,7 @@ from django.contrib.auth.models import User
 
 from config.kube_address import locate_kube_server
 from scheduler.models import Cluster
+from scheduler.models.access import name_kubeconfig_token
 from scheduler.services.accounts.tokens import DEFAULT_DAYS, create_api_token
 
 LIVE, PAUSED, SCHEDULER, ALL_AT_ONCE = "live", "paused", "scheduler", "scheduler-all-at-once"
@@ -18,7 +19,7 @@ def create_kubeconfig(cluster: Cluster, user: User, days: int = DEFAULT_DAYS, *,
     Raises `PodiumError` if kubectl cannot reach this installation.
     """
     server, name = locate_kube_server(), f"podium-{cluster.name}"
-    token = create_api_token(user, f"kubectl for {cluster.name}", days, cluster)[1]
+    token = create_api_token(user, name_kubeconfig_token(cluster.name), days, cluster)[1]
     trust = (
         {"certificate-authority-data": b64encode(server.certificate.encode()).decode()} if server.certificate else {}
     )

@@ -23,6 +23,7 @@ from scheduler.services.orm.model_plans import (
     plan_update,
     rebase_values,
 )
+from scheduler.services.resources.cluster_names import cluster_rename
 from scheduler.services.resources.clusters import save_empty_cluster
 from scheduler.services.resources.objects import ObjectModified, objects_delete, save_objects
 from scheduler.services.writing.commit import ReadOnly
@@ -39,6 +40,13 @@ class _AlreadyExists(ObjectModified, IntegrityError):  # noqa: N818
 def create_cluster(cluster: Cluster) -> None:
     try:
         save_empty_cluster(cluster, _ACTOR)
+    except Refused as error:
+        raise _AlreadyExists(str(error)) from None
+
+
+def rename_cluster(cluster_id: int, name: str) -> None:
+    try:
+        cluster_rename(cluster_id, name)
     except Refused as error:
         raise _AlreadyExists(str(error)) from None
 

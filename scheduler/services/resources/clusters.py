@@ -185,11 +185,11 @@ def validate_cluster(cluster: Cluster, replace: bool = False) -> Cluster:
         field, messages = next(iter(error.message_dict.items()))
         raise Invalid(messages[0], field) from None
     if not replace and Cluster.objects.filter(name=cluster.name).exists():
-        raise _build_name_error(cluster.name)
+        raise build_name_error(cluster.name)
     return cluster
 
 
-def _build_name_error(name: str) -> Refused:
+def build_name_error(name: str) -> Refused:
     return Refused(f'Cluster "{name}" already exists.')
 
 
@@ -270,5 +270,5 @@ def _insert(cluster: Cluster, replace: bool) -> list[int]:
         with transaction.atomic():
             cluster.insert_row()
     except IntegrityError:
-        raise _build_name_error(cluster.name) from None
+        raise build_name_error(cluster.name) from None
     return replaced

@@ -207,7 +207,7 @@ def test_capacity_is_never_below_allocatable(node, milli_cpu, capacity):
 
 def test_a_cluster_cannot_take_a_name_without_a_url(cluster):
     for rename in (lambda: save(cluster, name="My cluster"), lambda: Cluster.objects.update(name="")):
-        with expect_no_change(cluster), pytest.raises(Invalid, match="lower-case"):
+        with expect_no_change(cluster), pytest.raises(Invalid, match=r"lower-case|blank"):
             rename()
 
 
