@@ -305,8 +305,8 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         if fields is None or "_check" in fields or not self.has_add_permission(request):
             return None
         request.POST, request.podium_fault = fields, DELETED  # type: ignore[assignment, attr-defined]
-        cluster = get_visible_clusters(request.user).filter(pk=parse_whole_number(fields.get("cluster", ""))).first()
-        set_current_cluster(request, cluster)
+        cluster_id = parse_whole_number(fields.get("cluster", "")) or 0
+        set_current_cluster(request, get_visible_clusters(request.user).filter(pk=cluster_id).first())
         address = reverse(f"admin:{self.opts.app_label}_{self.opts.model_name}_add", query=request.GET)
         return self.changeform_view(request, None, address, extra_context)
 

@@ -10,11 +10,12 @@ DELETED = "This object was deleted since you opened the page. Your input is kept
 
 def convert_to_addition(fields: QueryDict) -> QueryDict | None:
     """Return a change form's fields as those of an add form, or None if they do not say which object they were for."""
-    opened = unpacked(fields["base"]) if fields.get("base") else None
+    base = fields.get("base", "")
+    opened = unpacked(base)
     if not opened:
         return None
     added, metadata = fields.copy(), get_nested(opened, "metadata")
-    added["base"], added["drawn"] = "", fields.get("drawn") or fields["base"]
+    added["base"], added["drawn"] = "", fields.get("drawn") or base
     for name in ("namespace", "name"):
         added[name] = str(metadata.get(name) or "")
     return added
