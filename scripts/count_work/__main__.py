@@ -1,7 +1,7 @@
 """Count the work of a real `podium up`: `python -m scripts.count_work [SCENARIO…] [--baseline REVISION]`.
 
-docs/evidence/performance.md has the method. Exits with status 1 if a scenario marked * makes over 3% more calls than
-in the baseline. The calls of the others also depend on timing.
+docs/evidence/performance.md has the method. Exits with status 1 if a scenario marked * makes over 3% more calls or
+bytes than in the baseline. The calls of the others also depend on timing.
 """
 
 import argparse
@@ -18,7 +18,7 @@ from scripts.support.server import Server, run_server
 
 _MAX_GROWTH = 1.03
 _MIN_DIVISOR = 0.2  # a smaller figure is what subtracting the idle work has left
-_WHOLE_COLUMNS = ("Calls", "CPU ms", "Peak MiB", "All MiB")
+_WHOLE_COLUMNS = ("Calls", "Board kB", "CPU ms", "Peak MiB", "All MiB")
 
 
 def _build_parser() -> argparse.ArgumentParser:
@@ -59,14 +59,16 @@ def _print_figures(title: str, work: Work) -> None:
 
 
 def _report_scenario(name: str, sides: list[tuple[Server, Meter]], top: int) -> bool:
-    """Measure and print it, and return whether its calls have grown too much."""
+    """Measure and print it, and return whether its calls or bytes have grown too much."""
     works, has_grown = [], False
     for title, side in zip((name, "  baseline"), sides, strict=False):
         works.append(SCENARIOS[name].measure(*side, name))
         _print_figures(title, works[-1])
     if len(works) > 1:
         new, old = (work.summarize() for work in works)
-        has_grown = SCENARIOS[name].is_steady and new["Calls"] > _MAX_GROWTH * old["Calls"]
+        has_grown = SCENARIOS[name].is_steady and any(
+            new[one] > _MAX_GROWTH * old[one] for one in ("Calls", "Board kB")
+        )
         ratios = [f"{new[one] / old[one]:z.2f}" if old[one] >= _MIN_DIVISOR else "-" for one in COLUMNS]
         _print_row("  ratio", [*ratios, "GROWN"] if has_grown else ratios)
     if top:

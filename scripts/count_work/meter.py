@@ -27,7 +27,7 @@ _MARKERS = {
     # Only the asynchronous Redis client opens asyncio streams.
     "New Redis": [("redis.connection", ("Connection._connect",)), ("asyncio.streams", ("StreamWriter.__init__",))],
 }
-COLUMNS = ("Calls", *_MARKERS, "Map tasks", "CPU ms", "Peak MiB", "All MiB")
+COLUMNS = ("Calls", *_MARKERS, "Map tasks", "Board kB", "CPU ms", "Peak MiB", "All MiB")
 
 
 class Function(NamedTuple):
@@ -44,6 +44,7 @@ class Work:
     cpu_seconds: float
     seconds: float
     peak_mib: dict[str, float] = field(default_factory=dict)  # by kind of process, since its start
+    sent_bytes: int = 0  # to an imitated board; only a finished measurement has them
 
     def subtract(self, other: Work) -> Work:
         functions = self.calls.keys() | other.calls.keys()
@@ -73,7 +74,13 @@ class Work:
         )
         memory = {"Peak MiB": self.peak_mib.get(self._find_busiest(), 0), "All MiB": sum(self.peak_mib.values())}
         calls = sum(count for function, count in self.calls.items() if function.module)
-        return {"Calls": calls, **marked, "CPU ms": 1000 * self.cpu_seconds, **memory}
+        return {
+            "Calls": calls,
+            **marked,
+            "Board kB": self.sent_bytes / 1000,
+            "CPU ms": 1000 * self.cpu_seconds,
+            **memory,
+        }
 
     def _find_busiest(self) -> str:
         totals = Counter[str]()

@@ -7,6 +7,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from functools import partial, reduce
 from pathlib import Path
 from typing import NamedTuple
@@ -14,6 +15,9 @@ from typing import NamedTuple
 from scripts.count_work.meter import Meter, Work
 from scripts.count_work.viewers import open_viewers
 from scripts.make_big_dump import objects as make_dump
+from scripts.measure_everyday.actions import EverydayBoard, play_loop
+from scripts.measure_everyday.clusters import CLUSTERS
+from scripts.measure_loop.client import measure_action
 from scripts.measure_loop.clusters import make_cluster, make_empty_cluster
 from scripts.support.client import Board
 from scripts.support.processes import wait_until
@@ -157,6 +161,17 @@ def _measure_forecast(server: Server, meter: Meter, name: str, nodes: int) -> Wo
     return _require_forecast(meter.measure(lambda: board.get("late-frame.json", page="quiet")))
 
 
+def _measure_loop(server: Server, meter: Meter, name: str) -> Work:
+    with ExitStack() as stack:
+        board = EverydayBoard(server, name, stack, CLUSTERS["busy-1000"](1))
+        server.calibrate()
+        play = partial(play_loop, partial(measure_action, [board]))
+        play()
+        board.samples.clear()
+        work = meter.measure(play)
+    return replace(work, sent_bytes=sum(size for samples in board.samples.values() for _, size in samples))
+
+
 def _require_forecast(work: Work) -> Work:
     if not any(count > 0 for one, count in work.calls.items() if one.module.startswith("scheduler.what_if.forecast")):
         raise RuntimeError("No forecast was computed during the measurement.")
@@ -219,4 +234,5 @@ SCENARIOS = {
         "The forecast of a second cordon, at 30 nodes", partial(_measure_forecast, nodes=30), is_steady=True
     ),
     "forecast-1000": _Scenario("The same at 1,000 nodes", partial(_measure_forecast, nodes=1000), is_steady=True),
+    "loop": _Scenario("The everyday loop of measure_everyday, at 1,000 busy nodes", _measure_loop, is_steady=True),
 }

@@ -92,7 +92,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=3, help="times to measure the loop")
     parser.add_argument("--seed", type=int, default=1, help="of the busy clusters")
     parser.add_argument(
-        "--all", action="store_true", help="also visit pages, use the admin and the Kubernetes API, and lose a zone"
+        "--all", action="store_true", help="also measure pages, the admin, kubectl, commands and a lost zone"
     )
     options, results = parser.parse_args(), {}
     for name in options.names or CLUSTERS:

@@ -1,5 +1,6 @@
 """The everyday actions, as a user takes them with a board open."""
 
+import os
 import re
 from collections.abc import Callable
 from contextlib import ExitStack
@@ -13,6 +14,11 @@ type Measure = Callable[..., None]
 
 LOOP = ("Open", "Step", "Back", "Select a node", "Cordon", "Scale", "Run")
 _SCALE_BY = 10
+_COMMANDS = {
+    "diagnose": "diagnose --cluster {cluster}",
+    "explain": "explain --cluster {cluster}",
+    "what-if drain, one node": "what-if drain --cluster {cluster} --node {node}",
+}
 
 
 class EverydayBoard(LoopBoard):
@@ -66,6 +72,17 @@ class EverydayBoard(LoopBoard):
             headers={"Content-Type": "application/merge-patch+json"},
         ).raise_for_status()
 
+    def run_command(self, label: str, *arguments: str) -> None:
+        """Run a command, and record its CPU seconds. An argument can name `{cluster}`, `{node}` or `{home}`."""
+        names = {"cluster": self.name, "node": self._nodes[-1], "home": self.server.home}
+        before = sum(os.times()[2:4])
+        try:
+            self.server.run_command(*(argument.format(**names) for argument in arguments))
+        except RuntimeError as error:  # a finding or a failing verdict has an exit status too
+            if "error:" in str(error) or "Traceback" in str(error):
+                raise
+        self.samples[label].append((sum(os.times()[2:4]) - before, 0))
+
     def lose_zone(self) -> None:
         self.change("lose", selected=f"zone:{self._zone}")
 
@@ -89,7 +106,10 @@ def play_loop(measure: Measure) -> None:
 def play_other_actions(measure: Measure) -> None:
     """Take the everyday actions outside the loop, starting from the snapshot."""
     measure("", EverydayBoard.load)
+    for label, command in _COMMANDS.items():
+        measure("", EverydayBoard.run_command, label, *command.split())
     measure("", EverydayBoard.run, "active=0")
+    measure("", EverydayBoard.run_command, "save-run, 40 steps", "save-run", "{cluster}", "{home}/run.html")
     for page in ("nodes", "pods", "workloads", "queue", "problems"):
         measure(f"The page {page.title()}", EverydayBoard.fetch, f"{page}/")
     measure("The admin's pods", EverydayBoard.list_admin_pods)
