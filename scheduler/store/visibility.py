@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import cast
 from weakref import WeakKeyDictionary
 
@@ -20,7 +20,6 @@ _may_view: ContextVar[Callable[[], bool]] = ContextVar("may_view_values", defaul
 class _View:
     """The masked copy of a state at event `seq`. It is None if that state has nothing to mask."""
 
-    masker: Masker = field(default_factory=Masker)
     seq: int = -1
     masked: Simulation | None = None
 
@@ -53,7 +52,7 @@ def select_visible(state: Simulation) -> Simulation:
         return state
     view = _views.setdefault(state, _View())
     if view.seq != state.seq:
-        masked = view.masker.mask_state(state)
+        masked = Masker().mask_state(state)
         view.seq = state.seq
         view.masked = None if masked is state else masked  # a reference to the key would keep it alive
     return view.masked or state

@@ -40,6 +40,10 @@ class _Place(NamedTuple):
     rank: int = 0
 
 
+def _read_start_us(kind: str, pod: Pod) -> int:
+    return find_start_us(pod) or 0
+
+
 class Arrivals:
     """The newest `MAX_REPLAYED` replicas by key, and the nodes and other pods that came since the first of them.
 
@@ -48,7 +52,8 @@ class Arrivals:
 
     def __init__(self, state: Simulation, pods: Sequence[Pod]) -> None:
         self._state = state
-        self._start_us = {key: find_start_us(info.pod) or 0 for key, info in state.cluster.pods.items()}
+        starts_us = state.cluster.read_each("Pod", _read_start_us)
+        self._start_us = {key: starts_us[key] for key in state.cluster.pods}
         self._stored_index = {key: index for index, key in enumerate(self._start_us)}
         by_age = sorted(pods, key=lambda pod: (self._start_us[pod.key], self._stored_index[pod.key]))
         newest = by_age[-MAX_REPLAYED:]

@@ -48,6 +48,13 @@ class IncrementalCache:
         self._own_entries: dict[Hashable, _Entry] = {}
         self._versions: dict[str, _Version] = {}
         self._differences: dict[str, Difference] = {}
+        self._twin: list[IncrementalCache] = []  # filled on first use, for all forks
+
+    def fork_twin(self) -> IncrementalCache:
+        """Return a fork of a second cache, which shares nothing with this one."""
+        if not self._twin:
+            self._twin.append(IncrementalCache())
+        return self._twin[0].fork()
 
     def fork(self) -> IncrementalCache:
         other = copy(self)
@@ -120,6 +127,15 @@ def _list_changed_keys(old: _Objects, new: _Objects) -> list[str]:
     old_keys = [*compress(old, flags), *islice(reversed(old), len(old) - len(flags))]
     changed = compress(new_keys, map(is_not, map(new.get, new_keys), map(old.get, new_keys), strict=True))
     return [*changed, *filterfalse(new.__contains__, old_keys)]
+
+
+def reread_objects[T](
+    read: Callable[[str, Any], T], earlier: Mapping[str, T], differences: Mapping[str, Difference]
+) -> Mapping[str, T]:
+    """Update what `read` gives for each object of one kind."""
+    ((kind, (_, objects, changed)),) = differences.items()
+    values = {**earlier, **{key: read(kind, objects[key]) for key in changed if key in objects}}
+    return dict(zip(objects, map(values.__getitem__, objects), strict=True))
 
 
 def regroup_keys(

@@ -17,7 +17,7 @@ from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.dependents import DependentIndex
 from scheduler.engine.cluster.images import ImageStates
-from scheduler.engine.cluster.incremental import Difference, IncrementalCache, Update, regroup_keys
+from scheduler.engine.cluster.incremental import IncrementalCache, Update, regroup_keys, reread_objects
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import NodeTree
 from scheduler.engine.cluster.pod_info import PodInfo, intern_template
@@ -42,12 +42,6 @@ def _arrange_columns(columns: Columns, rows: Sequence[NodeInfo], known: Containe
     for info in new:
         arranged.write_ports(arranged.row_of[info.name], len(info.ports))
     return arranged
-
-
-def _update_keys(earlier: Mapping[str, ObjectKey], differences: Mapping[str, Difference]) -> Mapping[str, ObjectKey]:
-    ((kind, (_, objects, changed)),) = differences.items()
-    keys = {**earlier, **{name: get_key(kind, objects[name]) for name in changed if name in objects}}
-    return dict(zip(objects, map(keys.__getitem__, objects), strict=True))
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,10 +224,14 @@ class ClusterState:
         objects = cast("Mapping[str, Object]", self.objects.get(kind, {}))
         return [objects[key] for key in self.group_keys(kind, condition).get(True, ())]
 
+    def read_each[T](self, kind: str, read: Callable[[str, Any], T]) -> Mapping[str, T]:
+        """Return `read(kind, object)` by key, in insertion order. The function must suit `group_keys`."""
+        empty: Mapping[str, T] = {}
+        return self.derive((kind, read), [kind], empty, partial(reread_objects, read))
+
     def list_keys(self, kind: str) -> Sequence[ObjectKey]:
         """Return the keys of a namespaced kind's objects, in insertion order."""
-        empty: Mapping[str, ObjectKey] = {}
-        return list(self.derive((kind, ObjectKey), [kind], empty, _update_keys).values())
+        return list(self.read_each(kind, get_key).values())
 
     def select_by_labels(self, kind: str, selector: Selector) -> list[KubernetesObject]:
         """Return the objects of a kind that a selector matches, in all namespaces and in no particular order."""
@@ -242,9 +240,9 @@ class ClusterState:
         candidates = objects.values() if keys is None else map(objects.__getitem__, dict.fromkeys(keys))
         return [candidate for candidate in candidates if selector.matches(candidate.labels)]
 
-    def detach_derived(self) -> None:
-        """Stop sharing derived values, before most objects change in this fork alone."""
-        self._derived = IncrementalCache()
+    def separate_derived(self) -> None:
+        """Share derived values only with the related forks that have called this, as they replace the same objects."""
+        self._derived = self._derived.fork_twin()
 
     # --- disruption budgets -------------------------------------------------------------------------------------------
 

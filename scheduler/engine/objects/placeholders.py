@@ -37,6 +37,12 @@ class Placeholders:
         self._find_public = find_public
         self._numbers = defaultdict[tuple[str, str], dict[bytes, int]](dict)
 
+    def copy(self) -> Placeholders:
+        """Return placeholders with the same numbers, whose new values these do not learn."""
+        other = Placeholders(self._find_public)
+        other._numbers.update((field, dict(numbers)) for field, numbers in self._numbers.items())
+        return other
+
     def hide_values(self, manifest: Manifest) -> Manifest:
         """Return a copy with placeholders."""
         hidden: Manifest = msgspec.json.decode(msgspec.json.encode(manifest))

@@ -1,8 +1,8 @@
 """Makes the copy of a simulation on which questions are answered for those who may not see sensitive values."""
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterator
-from functools import lru_cache
+from collections.abc import Hashable, Iterator, Mapping
+from functools import lru_cache, partial
 from typing import Any, NamedTuple, cast
 
 import msgspec
@@ -10,6 +10,7 @@ import msgspec
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import find_public_flags
 from scheduler.engine.autoscalers.karpenter.provisioning import find_public_options
 from scheduler.engine.autoscalers.presence import identify_autoscaler
+from scheduler.engine.cluster.incremental import Difference, select_in_order
 from scheduler.engine.events import Event, ObjectAdded, ObjectPatched, ObjectUpdated, ScenarioLoaded
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, api_kind, key_of
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, read_field
@@ -36,33 +37,36 @@ class _Family(NamedTuple):
     placeholders: Placeholders
 
 
+class _Hidden(NamedTuple):
+    """A state's objects that need masking, by kind and key. Those of `_STANDALONE_KINDS` have their placeholders."""
+
+    objects: Mapping[str, Mapping[str, KubernetesObject]] = {}
+    families: Mapping[ObjectKey, _Family] = {}  # of the others, by their top owner
+
+
 class Masker:
-    """Masks the successive states of one simulation, and repeats the work only for the objects that have changed."""
+    """Masks a state, and then manifests and events with the same placeholders.
+
+    Only the objects that differ from those of the last related state are masked again.
+    """
 
     def __init__(self) -> None:
-        self._checked: dict[str, dict[str, tuple[KubernetesObject, KubernetesObject | None]]] = {}
-        self._families: dict[ObjectKey, _Family] = {}
+        self._families: Mapping[ObjectKey, _Family] = {}
+        self._placeholders: dict[ObjectKey, Placeholders] = {}  # copies, because related states share the families
 
     def mask_state(self, state: Simulation) -> Simulation:
         """Return a fork with placeholders instead of sensitive values, or `state` itself if it has none."""
-        hidden: _Members = []
-        families = defaultdict[ObjectKey, _Members](list)
-        for kind, objects in state.cluster.objects.items():
-            for member in self._select_sensitive(kind, objects):
-                if kind in _STANDALONE_KINDS:
-                    hidden.append((kind, member))
-                    continue
-                key = get_key(kind, member)
-                root = _find_root(state, key)
-                families[root].insert(0 if key == root else len(families[root]), (kind, member))
-        self._families = {root: self._hide_family(root, members) for root, members in families.items()}
-        hidden += [member for family in self._families.values() for member in family.hidden]
+        name, cluster = (_Hidden, match_public_annotations()), state.cluster
+        found = cluster.derive(name, cluster.objects, _Hidden(), partial(_update_hidden, state))
+        self._families, self._placeholders = found.families, {}
+        hidden = [(kind, member) for kind in _STANDALONE_KINDS for member in found.objects.get(kind, {}).values()]
+        hidden += [member for family in found.families.values() for member in family.hidden]
         planned = [step for _, step in state.agenda.steps() if step.manifest or step.edit]
         if not hidden and not needs_masking([*planned, *state.deleted_pods.values()]):
             return state
         masked = fork_for_run(state)
         masked.is_masked = True
-        masked.cluster.detach_derived()
+        masked.cluster.separate_derived()
         for kind, member in hidden:
             masked.cluster.substitute(kind, member)
         for key, pod in state.deleted_pods.items():
@@ -72,9 +76,11 @@ class Masker:
 
     def mask_manifest(self, state: Simulation, key: ObjectKey, manifest: Manifest) -> Manifest:
         """Return an object's whole manifest with the placeholders that `mask_state` has given it."""
-        family = self._families.get(_find_root(state, key))
-        placeholders = family.placeholders if family else Placeholders(_find_public_parts)
-        return placeholders.hide_values(manifest)
+        root = _find_root(state, key)
+        if root not in self._placeholders:
+            family = self._families.get(root)
+            self._placeholders[root] = family.placeholders.copy() if family else Placeholders(_find_public_parts)
+        return self._placeholders[root].hide_values(manifest)
 
     def mask_event(self, state: Simulation, event: Event) -> Event:
         """Return an event that follows `state`, with placeholders that compare with those of `mask_state`."""
@@ -104,10 +110,7 @@ class Masker:
 
     def _mask_planned(self, state: Simulation, key: ObjectKey, manifest: Manifest | None) -> Manifest | None:
         """The planned versions of an object share their placeholders, even if it has no sensitive value yet."""
-        if not manifest or not needs_masking(manifest):
-            return manifest
-        family = _Family([], [], Placeholders(_find_public_parts))
-        return self._families.setdefault(_find_root(state, key), family).placeholders.hide_values(manifest)
+        return self.mask_manifest(state, key, manifest) if manifest and needs_masking(manifest) else manifest
 
     def _mask_agenda(self, state: Simulation) -> Agenda:
         agenda = Agenda()
@@ -116,27 +119,41 @@ class Masker:
         agenda.planned = state.agenda.planned
         return agenda
 
-    def _select_sensitive(self, kind: str, objects: dict[str, KubernetesObject]) -> list[KubernetesObject]:
-        """Return the objects that need masking. Those of `_STANDALONE_KINDS` already have their placeholders."""
-        known, checked = self._checked.get(kind, {}), {}
-        for name, stored in objects.items():
-            result = known.get(name)
-            if result is None or result[0] is not stored:
-                if kind in _STANDALONE_KINDS:
-                    result = stored, _hide_standalone(kind, stored)
-                else:
-                    result = stored, stored if needs_masking(_build_manifest(kind, stored)) else None
-            checked[name] = result
-        self._checked[kind] = checked
-        return [found for _, found in checked.values() if found is not None]
 
-    def _hide_family(self, root: ObjectKey, members: _Members) -> _Family:
-        known = self._families.get(root)
-        if known and known.members == members:
-            return known
-        placeholders = Placeholders(_find_public_parts)
-        hidden = [(kind, _hide_object(kind, member, placeholders)) for kind, member in members]
-        return _Family(members, hidden, placeholders)
+def _update_hidden(state: Simulation, earlier: _Hidden, differences: Mapping[str, Difference]) -> _Hidden:
+    objects, changed = dict(earlier.objects), {kind for kind, difference in differences.items() if difference.keys}
+    for kind in changed:
+        sensitive = objects[kind] = dict(objects.get(kind, {}))
+        for name in differences[kind].keys:
+            sensitive.pop(name, None)
+            if (stored := differences[kind].new.get(name)) and (found := _screen_object(kind, stored)):
+                sensitive[name] = found
+    if changed == {"Pod"}:
+        return _Hidden(objects, earlier.families)
+    families = defaultdict[ObjectKey, _Members](list)
+    for kind, stored_objects in state.cluster.objects.items():
+        for name in () if kind in _STANDALONE_KINDS else select_in_order(stored_objects, objects.get(kind, {})):
+            key = get_key(kind, member := stored_objects[name])
+            root = _find_root(state, key)
+            families[root].insert(0 if key == root else len(families[root]), (kind, member))
+    return _Hidden(
+        objects, {root: _hide_family(members, earlier.families.get(root)) for root, members in families.items()}
+    )
+
+
+def _screen_object(kind: str, stored: KubernetesObject) -> KubernetesObject | None:
+    """Return the object if it needs masking, and one of `_STANDALONE_KINDS` with its placeholders. Else return None."""
+    if kind in _STANDALONE_KINDS:
+        return _hide_standalone(kind, stored)
+    return stored if needs_masking(_build_manifest(kind, stored)) else None
+
+
+def _hide_family(members: _Members, known: _Family | None) -> _Family:
+    if known and known.members == members:
+        return known
+    placeholders = Placeholders(_find_public_parts)
+    hidden = [(kind, _hide_object(kind, member, placeholders)) for kind, member in members]
+    return _Family(members, hidden, placeholders)
 
 
 def list_public_flags(manifest: Manifest) -> list[str]:
