@@ -236,9 +236,10 @@ def set_added_operators(operators: list[Operator]) -> list[Operator]:
 
 
 def find_operator(api_version: str, kind: str) -> Operator | None:
-    group = api_version.rpartition("/")[0]
-    key = group, kind.partition(".")[0]
-    return (_added.get(key) or _load_shipped().get(key)) if "." in group else None
+    if "." not in api_version:  # as for most pods' controllers
+        return None
+    key = api_version.rpartition("/")[0], kind.partition(".")[0]
+    return _added.get(key) or _load_shipped().get(key)
 
 
 @cache
