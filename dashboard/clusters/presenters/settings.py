@@ -1,6 +1,5 @@
 """Shows and searches a cluster's version, queue, clock and autoscaler settings."""
 
-import zlib
 from datetime import datetime
 from typing import Any
 
@@ -8,6 +7,7 @@ from django.urls import reverse
 
 from dashboard.clusters.forms import AutoscalersForm, Line, build_fields, preset_of
 from scheduler import store
+from scheduler.admin.confirmations import digest_facts
 from scheduler.analysis.ignored_fields import IgnoredFields
 from scheduler.engine.autoscalers.karpenter.instance_types import get_supplied_catalog
 from scheduler.engine.simulation.simulation import Simulation
@@ -31,6 +31,16 @@ def omit_controllers(switches: list[Line]) -> list[Line]:
     return [line for line in switches if line.name != "controllers"]
 
 
+def digest_settings(texts: list[Line], switches: list[Line]) -> str:
+    """Return the field `seen` of the settings' form."""
+    return digest_facts([(line.name, line.saved) for line in (*texts, *omit_controllers(switches))])
+
+
+def digest_autoscalers(simulation: Simulation) -> str:
+    """Return the field `seen` of the autoscalers' form."""
+    return digest_facts(AutoscalersForm.from_settings(simulation.settings.get_autoscaling()).initial)
+
+
 def build_settings_context(
     cluster: Cluster, lines: tuple[list[Line], list[Line]] | None, autoscalers: AutoscalersForm | None
 ) -> dict[str, Any]:
@@ -43,13 +53,14 @@ def build_settings_context(
         return {
             "texts": texts,
             "switches": switches,
-            "settings_key": zlib.crc32(repr([(line.name, line.saved) for line in (*texts, *switches)]).encode()),
+            "settings_key": digest_settings(texts, switches),
             "preset": preset_of(simulation.settings),
             "classic_versions": CLASSIC_VERSIONS,
             "max_backoff": simulation.profiles.max_backoff_seconds,
             "ignored": _ignored.get_or_create(state_key, lambda: _list_ignored(simulation)),
             "autoscalers": autoscalers or saved_autoscalers,
             "saved_autoscalers": saved_autoscalers.initial,
+            "autoscalers_key": digest_autoscalers(simulation),
             "catalog": get_supplied_catalog(simulation),
         }
 

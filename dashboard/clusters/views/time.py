@@ -14,7 +14,12 @@ from django.views.decorators.http import require_http_methods, require_POST
 
 from config.installation import PROGRAM
 from dashboard.clusters import forms as time_form
-from dashboard.clusters.presenters.settings import build_settings_context, omit_controllers
+from dashboard.clusters.presenters.settings import (
+    build_settings_context,
+    digest_autoscalers,
+    digest_settings,
+    omit_controllers,
+)
 from dashboard.clusters.presenters.timeline import list_refused_steps
 from dashboard.common.actions import edits_past, get_return_url, require_write_access
 from dashboard.common.branches import announce_branch, list_branches
@@ -23,6 +28,7 @@ from dashboard.common.links import find_surviving_url
 from dashboard.common.uploaded_files import get_only_file
 from dashboard.common.views import cluster_or_404, read_at_seq, show
 from scheduler import execution, services, store
+from scheduler.admin.confirmations import is_outdated
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.values.integers import parse_whole_number
@@ -41,6 +47,7 @@ BRANCHES_SHOWN = 5
 LOG_IN = "Log in as a user with permission to change clusters."
 NO_PERMISSION = "Read-only: you need the “Can change cluster” permission."
 NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
+_OUTDATED = "These settings were changed since you opened the page. Your input is kept. Saving again overwrites them."
 _FORM_PAGES = {"scenario": "scenario", "cancel": "scenario", "branch": "branch"}
 
 
@@ -173,6 +180,8 @@ def _save_settings(request: HttpRequest, row: Cluster, faults: FormErrors) -> Ht
             switches = omit_controllers(switches)
         faults.lines = texts, switches
         found = time_form.parse_settings(request.POST.dict(), *faults.lines, configuration, settings)
+        if is_outdated(request, digest_settings(texts, switches)):
+            raise Refused(_OUTDATED)
         if found is None:
             return None
         desired = found
@@ -185,6 +194,8 @@ def _save_settings(request: HttpRequest, row: Cluster, faults: FormErrors) -> Ht
 
 def _save_autoscalers(request: HttpRequest, row: Cluster, faults: FormErrors) -> HttpResponseBase | None:
     form = faults.autoscalers = time_form.AutoscalersForm(request.POST, request.FILES)
+    if is_outdated(request, store.read_with(row.pk, row.seq, digest_autoscalers)):
+        raise Refused(_OUTDATED)
     if not form.is_valid():
         return None
     changes = dict(form.cleaned_data)
