@@ -1,12 +1,13 @@
 // @ts-check
 // Says what the page is waiting for, once that has taken two seconds.
 import { announce, h } from './dom.js';
+import './pop-up.js';
 
 const LONG_MS = 2000;
 /** @type {Record<string, string>} */
 const COMMANDS = { next: 'Taking a step…', branch: 'Creating the branch…', pause: 'Pausing the run…' };
 
-const notice = h('p', { class: 'long-wait' });
+const notice = h('pop-up', { class: 'long-wait', popover: 'manual' });
 let timer = 0;
 
 /** @param {string} text or '' once the wait is over */
