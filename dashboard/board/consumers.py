@@ -21,6 +21,7 @@ from scheduler.models import Cluster
 from scheduler.services.accounts.restrictions import DemoVisitor
 
 POLL_SECONDS = 2.0  # polling interval, in case a notification is lost or there is no broker
+HEARTBEAT_SECONDS = 2.0  # scripts cannot see the pings of the protocol
 LIVE_REST_SECONDS = 0.5  # between the updates of a run that a kubectl write has started
 BAD_MESSAGE, GONE, STALLED = 4400, 4404, 4408
 FORBIDDEN, FAILED = 4403, 4500
@@ -54,7 +55,8 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     async def connect(self) -> None:
         """Accept the socket if its viewer may see the cluster, or else close it.
 
-        An accepted socket joins the cluster's group, gets a `hello`, and starts the tasks that send updates and poll.
+        An accepted socket joins the cluster's group, gets a `hello`, and starts the tasks that send updates, poll and
+        send heartbeats.
         """
         self.viewer = await self._identify_viewer()
         if self.viewer is None:
@@ -72,9 +74,8 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         self.feed = Feed(self.seen[0])
         await self.accept()
         await self.send_json({"type": "hello", "seq": self.seen[0]})
-        self.tasks = [
-            asyncio.create_task(self._run_task(work, self.feed)) for work in (self._send_turns, self._poll_changes)
-        ]
+        works = self._send_turns, self._poll_changes, self._send_heartbeats
+        self.tasks = [asyncio.create_task(self._run_task(work, self.feed)) for work in works]
 
     async def news(self, message: dict[str, Any]) -> None:
         """Handle the group's message that the cluster has changed, by queuing an update in the feed."""
@@ -157,6 +158,12 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
                 self.changed_at = monotonic()
                 feed.news(seen[0])
             self.seen = seen
+
+    async def _send_heartbeats(self, feed: Feed) -> None:
+        """Send `alive` until cancelled. It waits for no thread, so a client can tell a busy server from a lost one."""
+        while True:
+            await asyncio.sleep(HEARTBEAT_SECONDS)
+            await self.send('{"type":"alive"}')
 
     def _is_outdated(self, status: Status) -> bool:
         """Return whether the client needs an update although the cluster's head is the same."""

@@ -20,7 +20,7 @@ from websockets.sync.client import connect
 from scripts.support.frame_changes import apply_patch
 from scripts.support.processes import PATIENCE_SECONDS
 
-_MAX_ATTEMPTS = 6  # as in static/js/retry.js
+_MAX_ATTEMPTS = 6  # as in static/js/http.js
 _Json = dict[str, Any]
 _LATE_RETRY_SECONDS = 1  # POLL_MS of live.js
 
@@ -103,8 +103,9 @@ class Tab:
         while True:
             with self._yield_turn():
                 text = self._socket.recv()
-            self.received += len(text)
-            self._receive(json.loads(text))
+            message = json.loads(text)
+            self.received += len(text) * (message["type"] != "alive")  # or bytes would measure time
+            self._receive(message)
 
     def _send(self, **message: object) -> None:
         self._socket.send(json.dumps(message))
@@ -190,7 +191,7 @@ class Tab:
             self.drawn.append((time.monotonic(), self.cluster["seq"]))
 
     def _receive(self, message: _Json) -> None:
-        if message["type"] == "sent" or message["view"] != self._view_id:
+        if message["type"] in ("alive", "sent") or message["view"] != self._view_id:
             return
         if message["type"] == "frame":
             self._pushed = apply_patch(self._pushed, message)

@@ -1,10 +1,12 @@
 // What a person asks of the cluster. One command at a time, what is asked meanwhile follows it; a refusal becomes a sentence
 // beside the buttons.
 import { isSaved } from './address.js';
+import { sendRequest } from './http.js';
 
+// A login in another tab replaces the cookie, and so outdates the page's field.
 export function csrf() {
   const field = document.querySelector('input[name=csrfmiddlewaretoken]');
-  return field ? field.value : (document.cookie.match(/(?:^|; )csrftoken=([^;]*)/)?.[1] ?? '');
+  return document.cookie.match(/(?:^|; )csrftoken=([^;]+)/)?.[1] ?? field?.value ?? '';
 }
 
 // Why a command cannot be given now; '' if it can.
@@ -12,10 +14,10 @@ export function blocked(state, name) {
   const { cluster } = state;
   if (isSaved) return 'A saved run is read-only';
   if (TRIES.includes(name)) return '';
-  if (state.past && EDITS.includes(name) && !isMirror()) return 'mayEdit' in document.documentElement.dataset ? '' : mayNot();
+  if (state.past && EDITS.includes(name) && !isMirror()) return 'mayEdit' in document.documentElement.dataset ? '' : mayNot(state);
   if (state.past && name !== 'branch') return IN_THE_PAST;
-  if (state.past) return document.documentElement.dataset.user ? '' : LOG_IN;
-  if (!cluster.can_write) return mayNot();
+  if (state.past) return isLoggedIn(state) ? '' : LOG_IN;
+  if (!cluster.can_write) return mayNot(state);
   if (isMirror() && name !== 'branch' && !ON_A_BRANCH.includes(name)) return 'A mirror is read-only. Step or edit it in a branch';
   return '';
 }
@@ -31,7 +33,8 @@ const NO_PERMISSION =
   'Read-only: you need the “Can change cluster” permission. An administrator can grant it under Admin, Users.';
 
 // What is missing: a login, or, for one who is logged in, the permission.
-const mayNot = () => (document.documentElement.dataset.user ? NO_PERMISSION : LOG_IN);
+const mayNot = (state) => (isLoggedIn(state) ? NO_PERMISSION : LOG_IN);
+const isLoggedIn = (state) => state.is_logged_in ?? document.documentElement.dataset.user;
 
 let underWay = false;
 const waiting = []; // {body, begin(), drop()}: at most one of a kind, so that a key held down does not go on when it is let go
@@ -86,7 +89,7 @@ async function give(store, base, body) {
     ? await postPastEdit(base, store.state.cluster.seq, body)
     : await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
   const error = answer.ok ? '' : answer.error;
-  store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });
+  store.dispatch({ type: 'command', command: { pending: '', error, isUnanswered: answer.isUnanswered, seq: answer?.seq ?? 0 } });
   if (isPastEdit && answer.ok) store.dispatchEvent(new Event('rewound'));
   return answer;
 }
@@ -102,7 +105,7 @@ export async function postPastEdit(base, at, body) {
 // The server's answer, or {ok: false, error} if there is none.
 export async function postCommand(base, body) {
   try {
-    const response = await fetch(`${base}commands/`, {
+    const response = await sendRequest(`${base}commands/`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'x-csrftoken': csrf() },
       body: JSON.stringify(body),
@@ -111,7 +114,7 @@ export async function postCommand(base, body) {
     if (response.headers.get('content-type')?.startsWith('application/json')) return await response.json();
     return { ok: false, error: `The server returned HTTP ${response.status}. See the server log.` };
   } catch {
-    return { ok: false, error: 'The server did not respond. The command may not have been applied.' };
+    return { ok: false, isUnanswered: true, error: 'The server did not respond. The command may not have been applied.' };
   }
 }
 

@@ -1,13 +1,13 @@
 // @ts-check
 // What a user has opened beside a frame, such as the dock. It is asked for at the frame's event, and shown only there.
-import { fetchWithRetry } from './retry.js';
+import { sendRequest } from './http.js';
 
 const GRACE_MS = 500; // for so long a frame waits, so that what is open does not blink at each step
 const RUN_GRACE_MS = 3000; // in a run, a late answer would never be shown, and skipping frames loses nothing
 
 /** Return the `json` at an address, which may itself be null. @param {string} address */
 export async function fetchJson(address) {
-  const response = await fetchWithRetry(address);
+  const response = await sendRequest(address);
   return response.ok ? { json: await response.json() } : null;
 }
 

@@ -1,6 +1,6 @@
 // @ts-check
 // A large cluster is diagnosed after its page has loaded, and only once the user stops stepping.
-import { fetchWithRetry } from './retry.js';
+import { sendRequest } from './http.js';
 import { IN_BACKGROUND } from './swap.js';
 
 const PAUSE_MS = 1000;
@@ -10,7 +10,7 @@ export function awaitFindings(refresh) {
   let timer = 0;
   const diagnose = async () => {
     const url = document.querySelector('[data-diagnoses]')?.getAttribute('data-diagnoses');
-    const response = url ? await fetchWithRetry(url, IN_BACKGROUND).catch(() => null) : null;
+    const response = url ? await sendRequest(url, IN_BACKGROUND).catch(() => null) : null;
     if (response?.ok) refresh();
   };
   const postpone = () => {

@@ -3,14 +3,16 @@
 import { isSaved } from './address.js';
 import { applyChanges } from './board/frames/frame-changes.js';
 import { FrameSocket } from './board/frames/frame-socket.js';
+import { QUICK_MS, resetConnections, sendRequest } from './http.js';
+import { hasLostLogin } from './link-notices.js';
 import { showPosition } from './past.js';
-import { fetchWithRetry } from './retry.js';
 import { reduce } from './store.js';
 
 /** @typedef {Record<string, string>} Fields */
 
 const POLL_MS = 1000; // without a socket, and after a failure
 const LONGEST_POLL_MS = 15_000; // after many failures, as for the socket
+const LONGEST_LIMIT_MS = 60_000; // of a poll or a move, which hold up the later ones
 const PAINT_MS = 1000; // a hidden page paints nothing, and follows its cluster all the same
 const PUSH_MS = 5000; // a guess at how late the frame of a large cluster can be
 
@@ -24,8 +26,10 @@ export class Live {
   /** @type {any} the frame in the store, as the server has sent it */ #frame = {};
   #isSimulating = false;
   #failures = 0;
-  /** Whether the server says that the cluster or the shown event is gone, or no longer the user's to see. */
-  #isGone = false;
+  /** @type {'' | 'forbidden' | 'gone' | 'absent'} whether the last poll lacked a login, the cluster or the shown event */
+  #refusal = '';
+  /** The limit of a poll. It grows when one is cut off, because a large cluster's frame may take longer. */
+  #limitMs = QUICK_MS;
   #lostAt = 0;
   #timer = 0;
 
@@ -48,6 +52,7 @@ export class Live {
     this.#handleChange({});
     if (isSaved) return;
     addEventListener('online', () => this.socket.connect());
+    addEventListener('focus', () => hasLostLogin(this.store.state) && this.socket.drop()); // another tab may have logged in
     document.addEventListener('unannounced', () => this.socket.isOpen && this.fetch()); // a command, without Redis
     this.socket.connect();
     this.#planPoll();
@@ -62,7 +67,7 @@ export class Live {
   move(way) {
     return this.#enqueue(async () => {
       const view = this.#encodeView();
-      const answer = await this.#request('frame.json', way);
+      const answer = await this.#request('frame.json', way, LONGEST_LIMIT_MS);
       await this.#show(answer.frame, view, { isMove: true, isJump: way.to !== 'forward' });
       this.#subscribe();
       return answer.has_moved;
@@ -73,12 +78,13 @@ export class Live {
   fetch() {
     const load = async () => {
       const [view, { stamp }] = [this.#encodeView(), this.store.state];
-      const answer = await this.#request('frame.json', { unless: this.#getStamp() });
+      const answer = await this.#request('frame.json', { unless: this.#getStamp() }, this.#limitMs);
       const isWanted = () => this.store.state.stamp === stamp;
       if (answer && await this.#show(answer.frame, view, { isWanted })) this.#subscribe();
+      this.#limitMs = QUICK_MS;
       this.#setBehind(false);
     };
-    return this.#enqueue(load).catch(() => this.#setBehind(true));
+    return this.#enqueue(load).catch((error) => this.#handleFailure(error));
   }
 
   /** Wait until the frame is that of the page's view, and has this event. @param {number} seq */
@@ -92,12 +98,25 @@ export class Live {
     this.#lostAt = 0;
     this.#subscribe();
     this.#showLink();
+    if (this.#failures) this.fetch();
   }
 
-  handleLoss() {
+  /** @param {boolean} isRefused whether the server has a reason, which a request finds */
+  handleLoss(isRefused) {
     this.#lostAt ||= Date.now();
     this.#showLink();
     this.#planPoll();
+    if (isRefused) this.fetch();
+  }
+
+  /** A page follows its own commands, whatever has become of its socket. */
+  handleDoubt() {
+    const { command, cluster } = this.store.state;
+    if (command.seq > cluster.head_seq) this.fetch();
+  }
+
+  handleSilence() {
+    resetConnections();
   }
 
   handleAbsence() {
@@ -138,8 +157,8 @@ export class Live {
         return isSameMoment && state.awaits_simulation && [stamp, frame.stamp].includes(state.stamp);
       };
       if (frame && await this.#show(frame, view, { isWanted })) this.#subscribe();
-    } catch {
-      this.#setBehind(true);
+    } catch (error) {
+      await this.#handleFailure(error);
     }
     const hasPassed = () => {
       const { state } = this.store;
@@ -193,12 +212,11 @@ export class Live {
     this.socket.subscribe(this.#buildQuery({}), this.#getStamp(), this.#frame);
   }
 
-  /** Return null if the server has nothing new. @param {string} path @param {Fields} fields */
-  async #request(path, fields) {
+  /** Return null if the server has nothing new. @param {string} path @param {Fields} fields @param {number} [limitMs] */
+  async #request(path, fields, limitMs) {
     const base = this.#frame;
-    const response = await fetchWithRetry(`${this.base}${path}?${this.#buildQuery(fields)}`);
-    if ([403, 404].includes(response.status)) this.#isGone = true;
-    if (!response.ok) throw new Error(`${path} answered ${response.status}`);
+    const response = await sendRequest(`${this.base}${path}?${this.#buildQuery(fields)}`, { limitMs });
+    if (!response.ok) throw new Error(`${path} answered ${response.status}`, { cause: response.status });
     const answer = response.status === 204 ? null : await response.json();
     return answer?.base ? { ...answer, frame: applyChanges(base, answer) } : answer;
   }
@@ -220,10 +238,25 @@ export class Live {
     }, Math.min(LONGEST_POLL_MS, POLL_MS * Math.max(1, this.#failures)));
   }
 
+  /** Find out why a frame has not come, and say so. @param {any} error */
+  async #handleFailure({ name, cause: status }) {
+    if (name === 'TimeoutError') this.#limitMs = Math.min(2 * this.#limitMs, LONGEST_LIMIT_MS);
+    if (status === 403) this.#refusal = 'forbidden';
+    else if (status === 404) this.#refusal = await this.#hasOnlyLostMoment() ? 'absent' : 'gone';
+    else if (status) this.#refusal = '';
+    this.#setBehind(true);
+  }
+
+  async #hasOnlyLostMoment() {
+    if (!this.store.state.past) return false;
+    const response = await sendRequest(`${this.base}position.json`, { limitMs: QUICK_MS }).catch(() => null);
+    return Boolean(response?.ok);
+  }
+
   /** @param {boolean} isBehind */
   #setBehind(isBehind) {
     this.#failures = isBehind ? this.#failures + 1 : 0;
-    this.#isGone &&= isBehind;
+    if (!isBehind) this.#refusal = '';
     this.#showLink();
     this.#planPoll();
   }
@@ -233,7 +266,7 @@ export class Live {
     const isBehind = this.#failures > 0;
     if (isBehind) state = 'behind';
     if (this.#lostAt) state = 'reconnecting';
-    if (isBehind && this.#isGone) state = 'gone';
+    state = this.#refusal || state;
     const { link } = this.store.state;
     if (state === link.state && isBehind === Boolean(link.isBehind)) return;
     this.store.dispatch({ type: 'link', link: { state, isBehind, since: this.#lostAt } });

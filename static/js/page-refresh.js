@@ -1,7 +1,7 @@
 // @ts-check
 // Keeps a page that the server renders at the moment that the top bar shows.
 import { ServerNode } from './patch.js';
-import { fetchWithRetry } from './retry.js';
+import { sendRequest } from './http.js';
 import { follow, IN_BACKGROUND, isPlaying, swap } from './swap.js';
 
 const CONTENT = 'main > .doc';
@@ -35,7 +35,7 @@ function isAnotherClusterPage(address) {
 
 /** Return this page as it is now. Return null if that fails, or if its object is absent or has moved, which is then shown. */
 export async function fetchPage() {
-  const response = await fetchWithRetry(location.href, IN_BACKGROUND).catch(() => null);
+  const response = await sendRequest(location.href, IN_BACKGROUND).catch(() => null);
   if (response?.redirected && isAnotherClusterPage(response.url)) {
     location.replace(response.url);
     return null;
@@ -123,5 +123,9 @@ export function startPageRefresh(store, isScripted) {
       store.dispatch({ type: 'command', command: { error: hasFailed ? FAILED : '' } });
     }
   };
+  store.addEventListener('change', (event) => {
+    const { link } = /** @type {CustomEvent} */ (event).detail;
+    if (hasFailed && link?.state === 'live') refresh(); // the connection is back
+  });
   follow(store, refresh, ({ seq }) => `${seq} ${store.state.past} ${isPlaying(store.state)}`);
 }

@@ -1,5 +1,6 @@
 // The command palette: Ctrl K, type, arrows, Enter. One dialog, made when first wanted.
 import { h, icon } from './dom.js';
+import { sendRequest } from './http.js';
 import { actions, verbs } from './keys.js';
 import { itemsFor } from './palette-items.js';
 import { then } from './past.js';
@@ -56,7 +57,7 @@ class Palette {
     this.dialog.showModal();
     this.list();
     if (!base) return;
-    const answer = await fetch(`${base}frame.json`).catch(() => null);
+    const answer = await sendRequest(`${base}frame.json`).catch(() => null);
     if (answer?.ok) this.state = (await answer.json()).frame;
     this.list();
   }
@@ -71,7 +72,7 @@ class Palette {
   async find(text) {
     const { at } = document.documentElement.dataset;
     const query = new URLSearchParams({ q: text, ...(at ? { at } : {}) });
-    const ask = (path) => fetch(`${path}find.json?${query}`).then((answer) => (answer.ok ? answer.json() : null)).catch(() => null);
+    const ask = (path) => sendRequest(`${path}find.json?${query}`).then((answer) => (answer.ok ? answer.json() : null)).catch(() => null);
     const found = Object.assign({}, ...(await Promise.all([base && ask(base), ask(`${ROOT}learn/`)])));
     if (text !== this.input.value.trim()) return;
     this.found = { text, found };

@@ -3,7 +3,7 @@
 import { recallChoice, rememberChoice } from './address.js';
 import { isMirror, runs, send } from './commands.js';
 import { getAskingRows } from './guess.js';
-import { fetchWithRetry } from './retry.js';
+import { sendRequest } from './http.js';
 import { getShownCycle } from './shown-cycle.js';
 import { AT_ONCE, encodePace, REAL_TIME, savePace } from './speeds.js';
 
@@ -51,7 +51,7 @@ export class Stepper {
   /** A link to the moment at which the cluster still stands opens the present. */
   async leavePastIfLatest() {
     if (isMirror() || this.store.state.cluster.wanted === 'running') return;
-    const response = await fetchWithRetry(`${this.live.base}position.json?${describePosition(this.store.state)}`);
+    const response = await sendRequest(`${this.live.base}position.json?${describePosition(this.store.state)}`);
     const position = await response.json();
     if (position.at !== null || position.has_moved) return;
     await this.load(position);
@@ -170,7 +170,7 @@ export class Stepper {
       .then(action)
       .catch(() => {
         this.stopReplay();
-        this.store.dispatch({ type: 'command', command: { error: UNREACHABLE } });
+        this.store.dispatch({ type: 'command', command: { error: UNREACHABLE, isUnanswered: true } });
       })
       .then(() => {
         this.waiting -= 1;

@@ -60,7 +60,7 @@ export function reduce(state, action) {
     case 'tick': // time that passes between frames; the next frame says what it really is
       return { ...state, cluster: { ...state.cluster, now_us: Math.max(state.cluster.now_us, action.now_us) } };
     case 'command':
-      return { ...state, command: { ...state.command, ...action.command } };
+      return { ...state, command: { ...state.command, ...('error' in action.command && { isUnanswered: false }), ...action.command } };
     case 'more':
       return {
         ...state,

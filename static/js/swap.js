@@ -1,13 +1,13 @@
 // A page that the server draws is asked for anew, and what differs is put in its place: parts with an id and data-swap.
 // A part with a data-key is the same while its key is, whatever script made of it; what has a data-keep survives in it.
-import { fetchWithRetry } from './retry.js';
+import { sendRequest } from './http.js';
 
 // Such a request leaves the user's messages for the next page that is opened.
 export const IN_BACKGROUND = { headers: { accept: 'text/html', 'x-background': '1' } };
 
 // The page behind an address, or null.
 export async function fetched(url) {
-  const answer = await fetchWithRetry(url, IN_BACKGROUND).catch(() => null);
+  const answer = await sendRequest(url, IN_BACKGROUND).catch(() => null);
   return answer?.ok ? new DOMParser().parseFromString(await answer.text(), 'text/html') : null;
 }
 

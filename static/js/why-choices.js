@@ -2,7 +2,7 @@
 import { announce } from './dom.js';
 import { then } from './past.js';
 import { alike, asked, setQuery } from './query.js';
-import { fetchWithRetry } from './retry.js';
+import { sendRequest } from './http.js';
 
 const FORM = 'podium-message-form';
 const SHOWN_MS = 1500;
@@ -42,7 +42,7 @@ async function copyText(event, link) {
   const label = link.querySelector('span');
   const before = (label.dataset.before ??= label.textContent);
   try {
-    const answer = await fetchWithRetry(address);
+    const answer = await sendRequest(address);
     if (!answer.ok) throw new Error(answer.statusText);
     await navigator.clipboard.writeText(await answer.text());
     label.textContent = 'Copied';

@@ -24,6 +24,12 @@ def patient_fixes(monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)
 
 
+@pytest.fixture(autouse=True)
+def no_heartbeat(monkeypatch):
+    """On a slow machine, one would come between the messages that a test awaits."""
+    monkeypatch.setattr("dashboard.board.consumers.HEARTBEAT_SECONDS", 600)
+
+
 @pytest.fixture
 def browser() -> Client:
     """Somebody on this machine who has not logged in."""

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { FrameSocket } from '../../static/js/board/frames/frame-socket.js';
 
 test('waits grow until a socket has lasted', (context) => {
+  context.mock.timers.enable({ apis: ['setInterval'] });
   const handlers = {};
   const waits = [];
   let now = 0;
@@ -21,7 +22,7 @@ test('waits grow until a socket has lasted', (context) => {
     socket.connect();
     if (lifeMs) handlers.message({ data: '{"type": "hello"}' });
     now += lifeMs ?? 60_000;
-    handlers.close();
+    handlers.close({ code: 1006 });
   }
   assert.deepEqual(waits, [500, 1000, 2000, 4000, 500, 1000]);
 });

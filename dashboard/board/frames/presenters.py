@@ -97,6 +97,7 @@ class FramePresenter:
             "cluster_id": self.cluster.pk,
             "past": self._past is not None,
             "upto": self.view.upto,
+            "is_logged_in": self.rights.is_logged_in,
         }
         if self.view.page == "admin":
             self._add_admin_line(frame)

@@ -55,12 +55,14 @@ class Rights(NamedTuple):
     add_cluster: bool = False
     delete_pod: bool = False
     views_values: bool = False  # whether the user may see sensitive values
+    is_logged_in: bool = False
 
     @classmethod
     def of(cls, user: AbstractUser | AnonymousUser, cluster_id: int) -> Self:
         """Return the user's rights in a cluster."""
         may_delete_pods = user.has_perm("scheduler.delete_pod")
-        return cls(may_write(user), may_create(user), may_delete_pods, may_view_sensitive(user, cluster_id))
+        views_values = may_view_sensitive(user, cluster_id)
+        return cls(may_write(user), may_create(user), may_delete_pods, views_values, bool(user.is_authenticated))
 
 
 class ZoneNodes(TypedDict):
@@ -84,6 +86,7 @@ class Frame(TypedDict, total=False):
     cluster_id: Required[int]  # changes if the cluster is replaced
     past: Required[bool]
     upto: Required[str]
+    is_logged_in: Required[bool]  # by which a page that anybody may read finds that its login has ended
     is_hidden: bool  # whether it was built for Hide answers
     awaits_simulation: bool  # whether the page should fetch `late-frame.json`
     cluster: dict[str, Any]
@@ -114,7 +117,7 @@ class Frame(TypedDict, total=False):
 def describe_head(cluster: Cluster) -> tuple[Any, ...]:
     """Return a tuple of the cluster's latest event number and the fields that change without one, such as its speed."""
     run = cluster.wanted, cluster.wanted_reason, cluster.speed, cluster.steps_per_second, cluster.is_live, cluster.until
-    return cluster.seq, *run, cluster.reversal, cluster.refused_evictions
+    return cluster.seq, cluster.name, *run, cluster.reversal, cluster.refused_evictions
 
 
 def read_revision(cluster: Cluster) -> str:

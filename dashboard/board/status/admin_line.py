@@ -5,13 +5,14 @@ from typing import Any
 from django.template import RequestContext
 from django.template.loader import render_to_string
 
+from dashboard.board.status.presenters import UNDONE_NOTE
 from dashboard.common.formatting import format_clock
 from dashboard.queue.presenters.cards import PLACES
 from scheduler import store
 from scheduler.admin.moments import get_moment
 from scheduler.admin.navigation import find_current_cluster
 from scheduler.models import Cluster, Event
-from scheduler.selectors.history import Position
+from scheduler.selectors.history import Position, find_run
 from scheduler.selectors.steps import describe_steps
 from scheduler.services.accounts.access import may_write
 from scheduler.services.writing.projection import PROJECTED
@@ -37,6 +38,8 @@ def render_admin_line(cluster: Cluster, past: Position | None, *, can_write: boo
     else:
         steps = describe_steps(cluster, position, may_predict=False)
         sentence = "" if steps.is_edit and not past else steps.last  # the admin's message tells of an edit
+    if past and find_run(cluster, past.seq).is_undone:
+        sentence = f"{UNDONE_NOTE} {sentence}"
     context = {
         "cluster": cluster,
         "past": past,

@@ -13,6 +13,7 @@ class Marker(NamedTuple):
 
 
 PAST = Marker("Past", "plain")
+UNDONE = Marker("Undone run", "plain")
 PARTIAL = Marker("Partial dump", "plain")
 CUT_SHORT = Marker("Cut short", "warn")
 

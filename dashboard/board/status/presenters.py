@@ -4,7 +4,7 @@ from django.urls import reverse
 
 from dashboard.board.edits.menu import read_latest_result
 from dashboard.board.status.decisions import load_last_decision
-from dashboard.board.status.markers import CUT_SHORT, PARTIAL, PAST, list_markers
+from dashboard.board.status.markers import CUT_SHORT, PARTIAL, PAST, UNDONE, list_markers
 from dashboard.board.status.resting import load_input_gaps, omit_gaps
 from dashboard.board.status.schemas import Moment, State, StatusLine, StatusPage
 from dashboard.board.status.titles import list_change_fields, list_change_titles, number_change
@@ -15,11 +15,13 @@ from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.edits import EditLog, load_edits
-from scheduler.selectors.history import Position
+from scheduler.selectors.history import Position, find_run
 from scheduler.selectors.refusals import describe_refusal, is_refusal_of
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Steps, format_wait
 from scheduler.services.edits.purposes import describe_assumptions
+
+UNDONE_NOTE = "This run was undone or cleared, so the latest state does not follow from it."
 
 
 def present_status(
@@ -41,8 +43,9 @@ def present_status(
     line.is_complete = steps is not None or not needs_steps(cluster, page, log, bar, past)
     line.has_new_forecast = bar is not None and bar.is_new
     moment = Moment(cluster, line, bar, past or Position(cluster.seq), steps)
+    is_undone = past is not None and find_run(cluster, past.seq).is_undone
     if past:
-        line.markers.append(PAST)
+        line.markers.append(UNDONE if is_undone else PAST)
     if steps:
         line.details |= _describe_steps(moment, steps)
     if line.state in ("forecast", "end", "unchanged") and (steps or cluster.refused_evictions):
@@ -63,6 +66,8 @@ def present_status(
         line.markers.append(PARTIAL)
         line.details["Input"] = join_sentences(*dict.fromkeys(gap.message for gap in gaps))
         line.note = omit_gaps(line.note, gaps)
+    if is_undone:
+        line.note = line.details["Undo"] = UNDONE_NOTE
     if end and end.typeless_pool:
         line.links[SUPPLY_TYPES] = reverse("profiles", args=(cluster.name,), fragment="h-autoscalers")
     if line.shows_edit and not line.refusal:

@@ -1,5 +1,6 @@
 // @ts-check
 // Loads and posts an admin form without leaving the page.
+import { sendRequest } from '../http.js';
 
 /** The server answered, and did not carry out the request. */
 export class Refusal extends Error {}
@@ -27,7 +28,7 @@ export const readFields = (form) =>
  * @param {RequestInit} [options]
  */
 export async function request(url, options = {}) {
-  const response = await fetch(url, { ...options, redirect: 'manual' }).catch(() => null);
+  const response = await sendRequest(url, { ...options, redirect: 'manual' }).catch(() => null);
   if (!response) throw new Error('The server did not respond.');
   if (response.type === 'opaqueredirect') throw new LoginRequired('Your login has expired, or no longer allows this.');
   if (response.status in REFUSALS) throw new Refusal(REFUSALS[response.status]);

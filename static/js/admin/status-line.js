@@ -2,6 +2,7 @@
 // The admin's live line. After its own Step or Run, a list is loaded again. Any other page says that it is outdated.
 import { postCommand } from '../commands.js';
 import { announce } from '../dom.js';
+import { buildNotice, describeLink } from '../link-notices.js';
 import { Live } from '../live.js';
 import { paintOn } from '../paint.js';
 import { initial, Store } from '../store.js';
@@ -11,7 +12,6 @@ const PRESSED = 'podium-status-pressed';
 const RUN_TO_END = { until: 'done', steps_per_second: 0 };
 const NOTHING_LEFT = 'There is nothing to step.';
 const UNREACHABLE = 'The history could not be loaded. Try again.';
-const BEHIND = 'This line could not be updated.';
 
 class AdminLine {
   #html = '';
@@ -46,13 +46,15 @@ class AdminLine {
   }
 
   /** @param {any} state */
-  update({ status, cluster, past, key, link }) {
+  update(state) {
+    const { status, cluster, past, key, link } = state;
     if (status && status !== this.#html) this.#draw(status);
     const at = past ? String(cluster.seq) : '';
     if (at !== this.dataset.at) Object.assign(this.dataset, { at, head: cluster.head_seq }); // a Save asks about newer steps
     document.getElementById('line-past')?.toggleAttribute('hidden', !past);
     const refusal = key === this.#refusal.key ? this.#refusal.text : '';
-    showError(link.isBehind ? BEHIND : refusal);
+    const notice = describeLink(state);
+    showError(notice && (notice.way || link.isBehind) ? notice : { text: refusal });
     const note = document.getElementById('line-stale');
     const seq = note?.hasAttribute('data-is-latest') ? cluster.head_seq : cluster.seq;
     const isStale = note !== null && Number(note.dataset.seq) !== seq;
@@ -106,13 +108,13 @@ function announceStep() {
   announce(document.getElementById('line-sentence')?.textContent ?? '');
 }
 
-/** @param {string} text */
-function showError(text) {
+/** @param {{text: string, way?: [string, string]}} notice */
+function showError(notice) {
   const note = /** @type {HTMLElement} */ (document.getElementById('line-error'));
-  if (text === note.textContent) return;
-  note.textContent = text;
-  note.hidden = !text;
-  if (text) announce(text);
+  if (notice.text === (note.firstChild?.textContent ?? '')) return;
+  note.replaceChildren(...buildNotice(notice));
+  note.hidden = !notice.text;
+  if (notice.text) announce(notice.text);
 }
 
 /** Return whether this is a list in which nothing is ticked or typed. */

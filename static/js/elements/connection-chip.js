@@ -1,16 +1,8 @@
 // Says that the page follows a mirror, or may be out of date.
 import { h } from '../dom.js';
+import { describeLink } from '../link-notices.js';
 
-const LOOKS = {
-  mirror: ['chip', 'Mirror', 'This cluster follows a live one. The banner says whether it is current'],
-  reconnecting: [
-    'chip chip-warn',
-    'Reconnecting',
-    'Connection lost. Reconnecting; this page may be out of date.',
-  ],
-  gone: ['chip chip-warn', 'Unavailable', 'This cluster or moment no longer exists, or you can no longer see it.'],
-  behind: ['chip chip-warn', 'Out of date', 'Could not load the latest state. Reload the page.'],
-};
+const MIRROR = { label: 'Mirror', text: 'This cluster follows a live one. The banner says whether it is current' };
 
 class ConnectionChip extends HTMLElement {
   start() {
@@ -20,12 +12,14 @@ class ConnectionChip extends HTMLElement {
     }, 1000);
   }
 
-  update({ link }) {
-    const look = link.state === 'live' && document.documentElement.dataset.mirror ? 'mirror' : link.state;
-    this.since = link.state === 'reconnecting' ? link.since : 0;
-    if (look === this.drawn) return;
-    this.drawn = look;
-    const [looks, word, title] = LOOKS[look] ?? [];
+  update(state) {
+    const { link } = state;
+    const notice = describeLink(state) ?? (link.state === 'live' && document.documentElement.dataset.mirror ? MIRROR : null);
+    const { label: word, text: title } = notice ?? {};
+    this.since = word === 'Reconnecting' ? link.since : 0;
+    if (`${link.state} ${word}` === this.drawn) return;
+    this.drawn = `${link.state} ${word}`;
+    const looks = notice && (notice === MIRROR ? 'chip' : 'chip chip-warn');
     this.word = word && h('span', {}, word);
     const parts = word ? [h('i', { class: 'dot dot-ring' }), this.word] : [];
     this.replaceChildren(h('span', { class: looks, 'data-state': link.state, title }, parts));

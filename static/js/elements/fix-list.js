@@ -4,7 +4,7 @@ import { csrf } from '../commands.js';
 import { startCopying } from '../copy.js';
 import { announce, h, icon, keyed, meter, sentence, setMeter } from '../dom.js';
 import { better, describeRest, selectLeading, summary } from '../fixes.js';
-import { fetchWithRetry } from '../retry.js';
+import { sendRequest } from '../http.js';
 import { count } from '../format.js';
 import { morphElement } from '../morph.js';
 import { then } from '../past.js';
@@ -130,7 +130,7 @@ async function ask(address, from, at) {
   const url = new URL(then(address), location.href);
   if (from) url.searchParams.set('from', from);
   if (at && !url.searchParams.has('at')) url.searchParams.set('at', at);
-  const answer = await fetchWithRetry(url).catch(() => null);
+  const answer = await sendRequest(url).catch(() => null);
   const told = answer?.headers.get('content-type')?.startsWith('application/json') ? await answer.json() : null;
   if (answer?.ok && told) return told;
   return { status: answer?.status, error: told?.error ?? 'Could not load fixes: the server did not respond.' };

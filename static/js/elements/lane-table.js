@@ -2,7 +2,7 @@
 import { announce, h, icon, keyed, setProps, setText } from '../dom.js';
 import { count } from '../format.js';
 import { morph } from '../morph.js';
-import { read } from '../source.js';
+import { sendRequest } from '../http.js';
 import { restOf } from './queue-lane.js';
 import { COLUMNS } from './lane-columns.js';
 import { details } from './lane-details.js';
@@ -103,7 +103,7 @@ class LaneTable extends HTMLElement {
 
   async more(offset) {
     const { seq } = this.store.state.cluster;
-    const answer = await read(`${this.base}lanes/${this.lane}.json?offset=${offset}&at=${seq}`).catch(() => null);
+    const answer = await sendRequest(`${this.base}lanes/${this.lane}.json?offset=${offset}&at=${seq}`).catch(() => null);
     if (!answer?.ok) return announce('The rest of the queue could not be loaded');
     const { cards } = await answer.json();
     if (seq !== this.store.state.cluster.seq) return undefined;

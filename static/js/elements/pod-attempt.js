@@ -1,7 +1,7 @@
 // @ts-check
 // Loads the rows of a pod's attempt into `<node-rows>`. `data-base` is the attempt's address, and `data-key` changes with its content.
 import { h } from '../dom.js';
-import { fetchWithRetry } from '../retry.js';
+import { sendRequest } from '../http.js';
 import { fetched } from '../swap.js';
 import { asked as readQuery, setQuery } from '../query.js';
 import './node-rows.js';
@@ -86,8 +86,6 @@ class PodAttempt extends HTMLElement {
 
 /** @param {string} url @returns {Promise<import('../rows/types.js').RowsView | null>} */
 const loadView = (url) =>
-  fetchWithRetry(url).then((/** @type {Response} */ response) => (response.ok ? response.json() : null)).catch(() =>
-    null
-  );
+  sendRequest(url).then((/** @type {Response} */ response) => (response.ok ? response.json() : null)).catch(() => null);
 
 customElements.define('pod-attempt', PodAttempt);

@@ -1,6 +1,7 @@
 // Why a pod was, or was not, retried: its events as a list, and for the chosen one every plugin's answer.
 import { announce, h, icon, sentence, setProps } from '../dom.js';
 import { clock, plural } from '../format.js';
+import { sendRequest } from '../http.js';
 import { WORDS } from './queue-words.js';
 
 const VERDICTS = {
@@ -31,7 +32,7 @@ class PodStory extends HTMLElement {
     const here = new URLSearchParams(location.search);
     const asked = new URLSearchParams();
     for (const name of ['event', 'at']) if (here.get(name)) asked.set(name, here.get(name));
-    const answer = await fetch(`${this.dataset.url}?${asked}`).catch(() => null);
+    const answer = await sendRequest(`${this.dataset.url}?${asked}`).catch(() => null);
     if (!answer?.ok) return this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'The queueing hints could not be loaded.'));
     const story = await answer.json();
     const isDrawn = this.chosen?.isConnected && JSON.stringify({ ...this.story, seq: story.seq }) === JSON.stringify(story);

@@ -1,6 +1,7 @@
 // Every refused node with all that speaks against it. Read page by page, once it is in view.
 import { announce, h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
+import { sendRequest } from '../http.js';
 import { then } from '../past.js';
 import { filterSteps } from './filter-steps.js';
 import { chevron } from './step-ledger.js';
@@ -97,7 +98,7 @@ class RefusedNodes extends HTMLElement {
     const first = !this.question;
     const asked = (this.question = { offset });
     const query = new URLSearchParams({ verdict: 'refused', q: this.box.value, offset, limit: PAGE, ...(this.first && { first: 1 }) });
-    const found = await fetch(this.locate(`nodes.json?${query}`))
+    const found = await sendRequest(this.locate(`nodes.json?${query}`))
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     if (asked !== this.question) return;
@@ -136,7 +137,7 @@ class RefusedNodes extends HTMLElement {
     if (shown) return row.nextElementSibling.remove();
     const cell = h('td', { colspan: 5 }, h('div', { class: 'skeleton skeleton-60' }));
     row.after(h('tr', { class: 'data-table-sub' }, cell));
-    const found = await fetch(this.locate(`explain.json?${new URLSearchParams({ node })}`))
+    const found = await sendRequest(this.locate(`explain.json?${new URLSearchParams({ node })}`))
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     cell.replaceChildren(found ? filterSteps(found.filters) : 'The details could not be loaded.');

@@ -1,5 +1,5 @@
 // Spread constraints by domain and pod affinity by term, of one cycle; the section is hidden where there are none.
-import { read } from '../source.js';
+import { sendRequest } from '../http.js';
 import { affinityTables } from './affinity-table.js';
 import { spreadTables } from './spread-table.js';
 
@@ -20,7 +20,7 @@ class TopologyTables extends HTMLElement {
   async load(number) {
     const { base } = document.documentElement.dataset;
     const asked = this.asked;
-    const found = await read(`${base}cycles/${number}/topology.json`)
+    const found = await sendRequest(`${base}cycles/${number}/topology.json`)
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     if (asked === this.asked && found) this.draw(found);

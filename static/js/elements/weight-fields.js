@@ -1,7 +1,7 @@
 // @ts-check
 // The weight in a score column's heading.
 import { h } from '../dom.js';
-import { read } from '../source.js';
+import { sendRequest } from '../http.js';
 import { getCycleKey, getProfileWeights, getScoredCycle, MAX_WEIGHT, needsAllScores, readDraft } from '../weights.js';
 
 /** @typedef {{state: import('../weights.js').State, dispatch: (action: object) => void} & EventTarget} Store */
@@ -98,7 +98,7 @@ export class WeightFields {
     if (!cycle || !needsAllScores(cycle) || key === this.requestedKey) return;
     if (allScores?.key === key && allScores.rows) return;
     this.requestedKey = key;
-    const response = await read(`${this.base}cycles/${cycle.number}/scores.json`).catch(() => null);
+    const response = await sendRequest(`${this.base}cycles/${cycle.number}/scores.json`).catch(() => null);
     const rows = response?.ok ? await response.json().catch(() => null) : null;
     if (key !== this.requestedKey) return;
     this.requestedKey = '';

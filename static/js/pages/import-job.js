@@ -2,28 +2,18 @@
 import { startCopying } from '../copy.js';
 import { age, SECOND } from '../format.js';
 import { morphInert } from '../morph.js';
+import { followJob, NO_ANSWER } from '../polling.js';
 
 const FIRST_MS = 80;
 const EVERY_MS = 500;
-const PATIENCE_MS = 4000;
-let every = FIRST_MS;
 const steps = document.querySelector('.steps[data-state-url]');
 
 startCopying();
-if (steps) ask();
+if (steps) followJob(steps.dataset.stateUrl, { firstMs: FIRST_MS, everyMs: EVERY_MS }, showProgress);
 
-async function ask() {
-  every = Math.min(every * 2, EVERY_MS);
-  let wait = every;
-  try {
-    const answer = await fetch(steps.dataset.stateUrl, { headers: { Accept: 'application/json' } });
-    if (!answer.ok) throw new Error(answer.statusText);
-    const { ended, seconds, waits, html } = await answer.json();
-    if (ended) { location.reload(); return; }
-    morphInert(steps, ...new DOMParser().parseFromString(html, 'text/html').body.children);
-    document.querySelector('[data-elapsed]').textContent = waits || `Running for ${age(seconds * SECOND)}`;
-  } catch {
-    wait = PATIENCE_MS;
-  }
-  setTimeout(ask, wait);
+function showProgress(progress) {
+  if (progress?.ended) return true;
+  if (progress) morphInert(steps, ...new DOMParser().parseFromString(progress.html, 'text/html').body.children);
+  const text = progress ? progress.waits || `Running for ${age(progress.seconds * SECOND)}` : NO_ANSWER;
+  document.querySelector('[data-elapsed]').textContent = text;
 }

@@ -3,6 +3,7 @@ import { collectFiles } from '../chosen-files.js';
 import { startCopying } from '../copy.js';
 import { setMeter } from '../dom.js';
 import { takeDrops } from '../drop.js';
+import { uploadForm } from '../http.js';
 
 const MIB = 1 << 20;
 const form = document.querySelector('[data-import-form]');
@@ -44,24 +45,16 @@ addEventListener('pageshow', (event) => {
 });
 
 function send() {
-  const request = new XMLHttpRequest();
-  request.open('POST', form.action);
-  request.setRequestHeader('Accept', 'application/json');
-  request.responseType = 'json';
-  request.upload.addEventListener('progress', (event) => shown(event.loaded, event.total));
-  request.addEventListener('load', () => answered(request));
-  request.addEventListener('error', () => failed('The connection was lost. Try again.'));
-  request.send(new FormData(form));
+  uploadForm(form, shown).then(answered, () => failed('The connection was lost. Try again.'));
   working(true);
 }
 
-function answered(request) {
-  const answer = request.response;
+function answered({ status, answer }) {
   if (answer?.ok) location.href = `${answer.url}?open=board`;
   else if (answer?.is_page) {
     working(false);
     form.submit(); // the file has only messages, whose answer is a page
-  } else if (request.status === 413) failed('This upload is too large for this server. Compress it with gzip.');
+  } else if (status === 413) failed('This upload is too large for this server. Compress it with gzip.');
   else if (answer?.errors) failed(Object.values(answer.errors).flat().map((error) => error.message).join(' '));
   else failed(answer?.error ?? 'Upload failed. Reload the page and try again.');
 }

@@ -3,13 +3,13 @@
 import { startCopying } from '../copy.js';
 import { h } from '../dom.js';
 import '../elements/result-rows.js';
-import { fetchWithRetry } from '../retry.js';
+import { sendRequest } from '../http.js';
 
 /** @param {Element} target The fixes of a finding. */
 async function showFixes(target) {
   const status = h('p', { class: 'soft', role: 'status' }, 'Simulating fixes…');
   target.append(status);
-  const response = await fetchWithRetry(target.getAttribute('data-fix') ?? '').catch(() => null);
+  const response = await sendRequest(target.getAttribute('data-fix') ?? '').catch(() => null);
   const fixes = response?.ok &&
     new DOMParser().parseFromString(await response.text(), 'text/html').querySelector('.finding-fixes');
   status.textContent = 'The fixes could not be simulated. Refresh the page to try again.';

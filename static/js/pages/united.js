@@ -4,7 +4,7 @@ import { startCopying } from '../copy.js';
 import { announce } from '../dom.js';
 import { awaitFindings } from '../findings.js';
 import '../lanes/workload-history.js';
-import { fetchWithRetry } from '../retry.js';
+import { sendRequest } from '../http.js';
 import { IN_BACKGROUND, isStreaming, swap } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { restoreFlow, startFlow } from '../united-flow.js';
@@ -52,7 +52,7 @@ async function fetchPage(state) {
   url.searchParams.set('scale', getSliderLimit());
   url.searchParams.set('shown', state.cluster.seq);
   if (state.past) url.searchParams.set('at', state.cluster.seq);
-  const response = await fetchWithRetry(url, IN_BACKGROUND);
+  const response = await sendRequest(url, IN_BACKGROUND);
   if (!response.ok && response.status !== 404) throw new Error(`The page answered ${response.status}`);
   const page = response.ok ? new DOMParser().parseFromString(await response.text(), 'text/html') : null;
   return { moment: identifyMoment(state), address, page };

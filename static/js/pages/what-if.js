@@ -3,31 +3,23 @@
 import { startCopying } from '../copy.js';
 import '../elements/result-rows.js';
 import { plural } from '../format.js';
+import { followJob, NO_ANSWER } from '../polling.js';
 
-const FIRST_MS = 150;
-const EVERY_MS = 1000;
+const PACE = { firstMs: 100, everyMs: 1000 };
 
-/**
- * @param {HTMLElement} panel
- * @param {number} wait milliseconds until the next request
- */
-async function follow(panel, wait) {
-  const response = await fetch(panel.dataset.progress ?? '').catch(() => null);
-  const progress = response?.ok ? await response.json().catch(() => null) : null;
-  if (progress?.finished || response?.status === 404) {
-    location.reload();
-    return;
-  }
+/** Return whether the job has ended. @param {HTMLElement} panel @param {any} progress null without an answer */
+function showProgress(panel, progress) {
+  if (progress?.finished) return true;
   const [bar, status, stage] = ['progress', '[role="status"]', '[data-stage]'].map((selector) =>
     panel.querySelector(selector)
   );
-  if (stage) stage.textContent = progress?.stage ?? 'The server does not answer. Retrying…';
+  if (stage) stage.textContent = progress?.stage ?? NO_ANSWER;
   if (progress?.done && bar && status) {
     Object.assign(bar, { max: progress.total, value: progress.done });
     const text = `${progress.done} of ${plural(progress.total, 'task')} done`;
     if (status.textContent !== text) status.textContent = text;
   }
-  setTimeout(follow, wait, panel, Math.min(wait * 1.5, EVERY_MS));
+  return false;
 }
 
 /**
@@ -77,4 +69,6 @@ document.querySelector('result-rows')?.addEventListener('redrawn', () => {
 startCopying();
 
 const panel = document.querySelector('[data-progress]');
-if (panel instanceof HTMLElement) follow(panel, FIRST_MS);
+if (panel instanceof HTMLElement) {
+  followJob(panel.dataset.progress ?? '', PACE, (progress) => showProgress(panel, progress));
+}

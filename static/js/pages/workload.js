@@ -4,7 +4,7 @@ import { awaitFindings } from '../findings.js';
 import { startFolds } from '../folds.js';
 import { followPage, refreshPage } from '../page-refresh.js';
 import '../placements/page-element.js';
-import { fetchWithRetry } from '../retry.js';
+import { sendRequest } from '../http.js';
 import './problems.js';
 
 /** @param {Element} link Its parent gets the content of the element with the same ID on the linked page. */
@@ -13,7 +13,7 @@ async function loadPart(link) {
   if (!target) return;
   target.textContent = link.getAttribute('data-deferred');
   link.removeAttribute('data-deferred');
-  const response = await fetchWithRetry(link.getAttribute('href') ?? '').catch(() => null);
+  const response = await sendRequest(link.getAttribute('href') ?? '').catch(() => null);
   const page = response?.ok ? new DOMParser().parseFromString(await response.text(), 'text/html') : null;
   target.replaceChildren(...(page?.getElementById(target.id)?.childNodes ?? ['The server did not answer. ', link]));
 }

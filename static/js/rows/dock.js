@@ -2,7 +2,7 @@
 // The panel under the rows in which the selected cell opens its arithmetic, or its node's details.
 import { h, icon } from '../dom.js';
 import { ExplainCard } from '../elements/explain-card.js';
-import { read } from '../source.js';
+import { sendRequest } from '../http.js';
 import { totalOf } from '../total.js';
 import { buildWinButton } from './draws.js';
 import { buildNodeDetails } from './node-details.js';
@@ -88,7 +88,7 @@ export class ScoreDock {
   async load(url, asked, known) {
     const { selection } = this;
     this.card.update({ explained: { ...asked, ...known } });
-    const response = await read(`${url}&${new URLSearchParams(asked)}`).catch(() => null);
+    const response = await sendRequest(`${url}&${new URLSearchParams(asked)}`).catch(() => null);
     const body = (await response?.json().catch(() => null)) ?? { error: 'The server did not respond.' };
     if (this.selection === selection) this.card.update({ explained: { ...asked, ...body, ...known } });
   }

@@ -26,7 +26,7 @@ export class Archive {
     /** @type {unknown[]} */ this.parsed = [];
   }
 
-  /** A request that the file cannot answer is a fault, and is reported. @type {import('../source.js').Source} */
+  /** A request that the file cannot answer is a fault, and is reported. @type {import('../http.js').Source} */
   read = (url) => {
     try {
       const answer = this.answer(new URL(url, 'file:///'));

@@ -5,7 +5,7 @@ import { h } from '../dom.js';
 import { startKeyboard } from '../keyboard.js';
 import { startKeys } from '../keys.js';
 import { startMenus } from '../menus.js';
-import { setSource } from '../source.js';
+import { setSource } from '../http.js';
 import { startTheme } from '../theme.js';
 import { Archive } from './archive.js';
 

@@ -321,7 +321,8 @@ def check_the_whole_product_is_served(developer):
         f"{browser.root.replace('http', 'ws')}/ws/c/demo/frames/", origin=browser.root, proxy=None
     ) as websocket:
         websocket.send(json.dumps({"type": "view", "id": 1, "query": ""}))
-        assert [json.loads(websocket.recv(PATIENCE_SECONDS))["type"] for _ in range(2)] == ["hello", "frame"]
+        kinds = (json.loads(websocket.recv(PATIENCE_SECONDS))["type"] for _ in range(PATIENCE_SECONDS))
+        assert (next(kinds), next(kind for kind in kinds if kind != "alive")) == ("hello", "frame")
     wait_until(lambda: browser.cluster()["executor"] == "celery")
 
 

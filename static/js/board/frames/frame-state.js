@@ -9,6 +9,8 @@ export function enterFrame(state, { queues, ...frame }) {
   const next = { ...state, ...frame, progress: null };
   const isReplaced = frame.cluster_id !== state.cluster_id;
   if (isReplaced) next.command = { ...state.command, seq: 0 };
+  const isAnswered = state.command.isUnanswered && frame.stamp !== state.stamp; // the server is back, and has news
+  if (isAnswered) next.command = { ...next.command, error: '', isUnanswered: false };
   if (isReplaced || frame.cluster.seq !== state.cluster.seq) return { ...next, ...queues, extra: {} };
   for (const name of LASTING_PARTS) {
     if (JSON.stringify(next[name]) === JSON.stringify(state[name])) next[name] = state[name];

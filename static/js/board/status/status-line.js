@@ -4,6 +4,7 @@
 import { branch, send } from '../../commands.js';
 import { announce, h, sentence, setProps } from '../../dom.js';
 import { describeQuestion, judgeGuess } from '../../guess.js';
+import { describeLink } from '../../link-notices.js';
 import { morph } from '../../morph.js';
 import { refreshPage } from '../../page-refresh.js';
 import { describeRun } from './run-words.js';
@@ -33,6 +34,8 @@ class StatusLine extends StatusView {
   /** What a screen reader was told last, or found on the page. */
   spoken = '';
   question = '';
+  /** The notice about the link that the user has closed. */
+  dismissed = '';
   /** @type {{key?: string, cycle?: any}} the cycle of the step just taken, kept while a selection shows another */
   step = {};
   /** @type {Map<Element, {text: string, original: Node[]}>} the parts in which the page's own words stand */
@@ -50,7 +53,9 @@ class StatusLine extends StatusView {
     if (action === 'later') room.stepper.goTo(Number(this.querySelector('#status-later')?.getAttribute('data-seq')));
     if (action === 'branch') branch(store, room.base);
     if (action === 'advance') send(store, room.base, { command: 'advance' });
-    if (action === 'dismiss') store.dispatch({ type: 'command', command: { error: '' } });
+    if (action !== 'dismiss') return;
+    this.dismissed = describeLink(store.state)?.text ?? '';
+    store.dispatch({ type: 'command', command: { error: '' } });
   }
 
   /** @param {any} state */
@@ -65,12 +70,25 @@ class StatusLine extends StatusView {
       'data-playing': isPlaying(state),
     });
     if (state.cycle && !state.stage?.is_earlier) this.step = { key: state.key, cycle: state.cycle };
-    this.showRefusal(command.error);
+    this.showTrouble(state);
     this.showWords(state);
     const question = describeQuestion(state)?.join(' ').replaceAll('`', '') ?? '';
     if (question && question !== this.question) announce(question);
     this.question = question;
     if (isNew || !this.spoken) this.speak(state);
+  }
+
+  /**
+   * Show why the page is outdated, or else why a command was refused. A connection that is merely lost comes last, and
+   * only once a request has failed too.
+   * @param {any} state
+   */
+  showTrouble(state) {
+    const notice = describeLink(state);
+    if (notice?.text !== this.dismissed) this.dismissed = '';
+    const isDue = notice?.way || (state.link.state === 'reconnecting' && state.link.isBehind && !state.command.error);
+    if (notice && isDue && !this.dismissed) this.showRefusal(notice.text, notice.way);
+    else this.showRefusal(state.command.error);
   }
 
   /** @param {string} html */

@@ -1,12 +1,14 @@
 // @ts-check
 // The status line's HTML, with its disclosure and its refusal. See templates/board/status/.
 import { LOG_IN } from '../../commands.js';
-import { announce, h, setText } from '../../dom.js';
+import { announce, h } from '../../dom.js';
+import { buildNotice, locateLogin } from '../../link-notices.js';
 import { parseHtml } from '../picture/server-html.js';
-import { ROOT } from '../../site.js';
 import { fill } from '../../swap.js';
 
 export class StatusView extends HTMLElement {
+  #refusal = '';
+
   get line() {
     return /** @type {HTMLElement} */ (this.querySelector('#status'));
   }
@@ -67,19 +69,18 @@ export class StatusView extends HTMLElement {
     return [...parts].map((part) => part.textContent).join(' ').trim();
   }
 
-  /** @param {string} text why something was refused, or "" */
-  showRefusal(text) {
+  /** @param {string} text why something was refused, or "" @param {[string, string]} [way] the words and the address of a link */
+  showRefusal(text, way) {
     const refusal = /** @type {HTMLElement} */ (this.querySelector('.status-refusal'));
     const words = /** @type {HTMLElement} */ (refusal.querySelector('p'));
-    if (text === words.textContent) return;
+    if (text === this.#refusal) return;
+    this.#refusal = text;
     if (!text && refusal.contains(document.activeElement)) {
       document.querySelector('main')?.focus({ preventScroll: true });
     }
     this.toggleAttribute('data-refused', Boolean(text));
     refusal.hidden = !text;
-    const login = `${ROOT}login/?next=${encodeURIComponent(location.pathname + location.search)}`;
-    if (text === LOG_IN) words.replaceChildren(h('a', { href: login }, text));
-    else setText(words, text);
+    words.replaceChildren(...(text === LOG_IN ? [h('a', { href: locateLogin() }, text)] : buildNotice({ text, way })));
     if (text) announce(text);
   }
 }
