@@ -14,7 +14,7 @@ from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswered_pods, name_schedulers
 from scheduler.analysis.partial_gangs import discount_gangs, explain_gang
 from scheduler.analysis.reported import list_stalled_rollouts
-from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage, explain_unreadiness
+from scheduler.analysis.run_obstacles import explain_failure, explain_old_pods, explain_shortage, explain_unreadiness
 from scheduler.analysis.settling import End, Failures, TimerName, build_timer_name
 from scheduler.analysis.stuck_pods import describe_turns
 from scheduler.analysis.workloads import (
@@ -68,6 +68,8 @@ class RunEnd(NamedTuple):
     why_short: str = ""  # a clause about the `short` workload, if there is exactly one
     why_unready: str = ""  # likewise for `unready`
     why_outdated: str = ""  # likewise for `outdated`
+    failing: tuple[ObjectKey, ...] = ()  # workloads that have their replicas, but whose controller fails
+    why_failing: str = ""  # its error, if there is exactly one
     overdue: tuple[ObjectKey, ...] = ()  # workloads that are past their progress deadline
     typeless_pool: str = ""  # the NodePool that lacks instance types for the first Pending pod
 
@@ -130,6 +132,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         short=short,
         unready=tuple(sorted(summary.key for summary in troubled if summary.unready)),
         outdated=tuple(outdated),
+        failing=tuple(sorted(one.key for one in troubled if one.is_failing and not one.health.is_short)),
         evicted=tuple(sorted(find_looping_owners(state))),
         refused=_list_refused_objects(cluster, state),
         drains=join_sentences(describe_blocked_drains(state), describe_turns(state)),
@@ -153,6 +156,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         losses=describe_losses(cluster, state),
         why_short=explain_only(end.short, explain_shortage),
         why_unready=explain_only(end.unready, explain_unreadiness),
+        why_failing=explain_only(end.failing, explain_failure),
         why_outdated=explain_only(end.outdated, explain_old_pods) or held,
         overdue=tuple(sorted(summary.key for summary in troubled if list_stalled_rollouts(summary))),
     )

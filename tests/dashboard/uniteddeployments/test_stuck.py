@@ -42,7 +42,10 @@ def test_it_imports_and_the_pages_give_the_error(admin_client, tmp_path, spec, e
 def test_the_list_of_workloads_names_each_failing_controller_with_its_error(admin_client):
     finish_run(cluster := made(replicas=4))
     frozen = a_united_deployment(2, annotations={"podium.dev/fail-update": "a,b"})
-    services.objects_apply(cluster.pk, [frozen, a_workload("StatefulSet", name="n" * 58)])
+    services.objects_apply(cluster.pk, [frozen])
+    finish_run(cluster)
+    assert "has a failing controller." in admin_client.get("/c/demo/").text
+    services.objects_apply(cluster.pk, [a_workload("StatefulSet", name="n" * 58)])
     finish_run(cluster)
     page = admin_client.get("/c/demo/workloads/")
     assert "2 workloads, 1 short of pods, 2 with a failing controller." in page.text
