@@ -287,8 +287,8 @@ def may_reuse_release(job: WhatIfJob, user: Any) -> bool:
 def _name_job(question: Question) -> str:
     """Return a title that tells the job from others in a list: with what its release has, and with its fixes."""
     fixes = f" With {count(len(question.amendments), 'fix', 'fixes')}" if question.amendments else ""
-    subject = _name_release(question.release) if question.kind == "apply" and question.release else ""
-    title = f"Will the release of {subject} fit?" if subject else question.title
+    names = _name_release(question.release) if question.kind == "apply" and question.release else ""
+    title = f"Will the release of {names} fit?" if names else question.title
     return title[: 200 - len(fixes)] + fixes
 
 
