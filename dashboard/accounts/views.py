@@ -11,7 +11,7 @@ from django.contrib.auth.views import LoginView, LogoutView, PasswordChangeView
 from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
-from django.urls import reverse_lazy
+from django.urls import reverse, reverse_lazy
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_http_methods, require_POST
 
@@ -81,12 +81,12 @@ def start_oidc_login(request: HttpRequest) -> HttpResponse:
     """Redirect to the OIDC provider. It uses GET, as the Content-Security-Policy blocks forms
     that lead to another origin.
     """
+    address = sanitize_redirect(request.GET.get("next", ""))
     try:
         response = oidc.redirect_to_provider(request, must_prompt=_LOGGED_OUT_COOKIE in request.COOKIES)
     except Refused as error:
-        messages.error(request, str(error))
-        return redirect("login")
-    request.session[NEXT_KEY] = sanitize_redirect(request.GET.get("next", ""))
+        return _refuse_login(request, error, address)
+    request.session[NEXT_KEY] = address
     return response
 
 
@@ -97,8 +97,7 @@ def finish_oidc_login(request: HttpRequest) -> HttpResponse:
     try:
         user = sync_oidc_user(oidc.fetch_claims(request), lambda text: messages.warning(request, text))
     except Refused as error:
-        messages.error(request, str(error))
-        return redirect("login")
+        return _refuse_login(request, error, request.session.get(NEXT_KEY, ""))
     address = request.session.pop(NEXT_KEY, "")
     auth.login(request, user)
     request.session.set_expiry(timedelta(hours=settings.PODIUM_OIDC_SESSION_HOURS))
@@ -106,6 +105,12 @@ def finish_oidc_login(request: HttpRequest) -> HttpResponse:
     if _LOGGED_OUT_COOKIE in request.COOKIES:
         response.delete_cookie(_LOGGED_OUT_COOKIE, settings.SESSION_COOKIE_PATH)
     return response
+
+
+def _refuse_login(request: HttpRequest, error: Refused, address: str) -> HttpResponse:
+    """Redirect to the login page, which shows the error and still leads on to `address`."""
+    messages.error(request, str(error))
+    return redirect(reverse("login", query={"next": address} if address else None))
 
 
 @login_not_required  # the provider's session can outlast ours

@@ -72,6 +72,12 @@ def test_a_login_creates_the_user_and_later_ones_update_only_mapped_groups(brows
     assert not User.objects.get(username="ann").has_usable_password()
 
 
+def test_a_refused_login_keeps_the_page_that_was_asked_for(browser, authorize, settings):
+    assert browser.get(authorize(browser, groups=["other"], next_page="/learn/")).url == "/login/?next=%2Flearn%2F"
+    settings.PODIUM_OIDC_ISSUER = ""
+    assert browser.get("/login/oidc/?next=/learn/").url == "/login/?next=%2Flearn%2F"
+
+
 def test_losing_every_mapped_group_ends_sessions_and_tokens(browser, authorize):
     browser.get(authorize(browser))
     api, other = ApiClient(User.objects.get()), Client(SERVER_NAME="localhost")
