@@ -32,7 +32,11 @@ class Command(PodiumCommand):
         which.add_argument("--tour", action="store_true", help="create the small demo that a new installation opens on")
         which.add_argument("--lab", action="store_true", help="create the demo of four empty nodes, for kubectl")
         which.add_argument("--outage", action="store_true", help="create the demo of 30 busy nodes at rest")
-        parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
+        parser.add_argument(
+            "--replace",
+            action="store_true",
+            help="delete a cluster of this name, with its edits, its history and all users' what-if analyses",
+        )
         add_own_scheduler_option(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:

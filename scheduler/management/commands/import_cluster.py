@@ -61,7 +61,11 @@ class Command(PodiumCommand):
         add_redact_options(parser)
         parser.add_argument("--complete", action="store_true", help=COMPLETE_HELP)
         parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and import the rest")
-        parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
+        parser.add_argument(
+            "--replace",
+            action="store_true",
+            help="delete a cluster of this name, with its edits, its history and all users' what-if analyses",
+        )
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
         add_config_option(parser)
         add_nodes_option(parser)
