@@ -220,6 +220,23 @@ def test_a_lesson_waits_for_the_node_that_an_autoscaler_launches(db, school):
     assert 'data-right="yes"' in school.get(saved.request["PATH_INFO"], {"guess": "a new node"}).text
 
 
+@pytest.mark.slow
+def test_a_lesson_saved_before_launched_nodes_were_awaited_gets_the_true_answer(db, school):
+    autoscaled_create()
+    pod = school.get("/c/autoscaled/case/").context["of"].waiting[1]
+    school.post("/c/autoscaled/case/", wish(pod=pod, nodes=""))
+    case = Case.objects.get()
+    head, *objects = yaml.safe_load_all(case.text)
+    head |= {"answer": "Pending", "choices": ["Pending", "elsewhere"], "explanation": "No node has room."}
+    case.text = yaml.safe_dump_all([head, *objects])
+    case.save()
+    page = school.get(case.get_absolute_url(), {"guess": "a new node"})
+    assert page.context["right"]
+    assert page.context["head"].explanation.endswith("is a new node. Until then it is Pending: No node has room.")
+    download = school.get(f"/learn/{case.slug}.yaml").text
+    assert read_and_verify_case("case.yaml", download, strict=False).choices == ["Pending", "elsewhere", "a new node"]
+
+
 def test_the_form_saves_the_moment_that_it_showed(db, school):
     cluster = a_cluster(nodes=1, pods=1, bound=0, name="demo")
     assert f'action="?at={cluster.seq}"' in school.get("/c/demo/case/").text
