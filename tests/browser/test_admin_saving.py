@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from scheduler.models import Pod
+from scheduler.models import Node, Pod
 from tests.browser.conftest import elsewhere
 from tests.browser.drawer import choose_on_board, find_save
 from tests.scheduler.builders import a_cluster
@@ -33,6 +33,19 @@ def test_a_double_click_saves_once_and_the_drawer_shows_a_refusal(visit, writer)
     find_save(page).click()
     expect(page.get_by_text("Required value").locator("visible=true").first).to_be_visible()
     assert elsewhere(Pod.objects.count) == 1
+
+
+def test_typed_and_added_rows_survive_the_browsers_back(visit, writer):
+    elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo"))
+    page = visit().log_in().open("/admin/scheduler/node/add/?cluster=demo")
+    page.locator("[name=allocatable-amount]").first.fill("7")
+    page.locator("#id_labels [data-rows-add]").click()
+    page.keyboard.type("added")
+    page.goto(page.url.replace("node/add", "node"))
+    page.go_back()
+    expect(page.locator("[name=allocatable-amount]").first).to_have_value("7")
+    expect(page.locator("[name=labels-key]").last).to_have_value("added")
+    assert elsewhere(Node.objects.count) == 2
 
 
 def test_an_errors_line_number_selects_that_line(visit, writer):

@@ -1,5 +1,6 @@
 // Forms of the admin site: rows that come and go, amounts read aloud, rows and YAML kept in step by the server.
 import { isSize, NEGATIVE, NOT_ONE, parsedAmount } from './amount.js';
+import { keepDraft } from './draft.js';
 import { startHints } from './hints.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
@@ -110,6 +111,12 @@ const meant = (form) => {
 };
 
 start();
+if (!content.closest('#edit-drawer')) {
+  keepDraft(() => {
+    isEdited = true;
+    start();
+  });
+}
 // Where something is wrong one begins there, and else at the name or the first empty field.
 export function focusForm(form, isNew) {
   const wrong = meant(form) ?? form?.querySelector('.errors :is(input, select, textarea):not([type=hidden]), [aria-invalid=true]');
