@@ -174,11 +174,12 @@ def test_each_pod_is_named_once_and_those_that_are_counted_on_focus(visit, write
     assert page.locator(".rows-bar").evaluate_all(FIND_NAMES_OVER_FREE_ROOM) == []
     assert find_faults(page) == []
 
-    read_popup = "(cell) => getComputedStyle(cell, '::after').content"
+    names = page.locator(".bar-names:popover-open")
     page.locator(".rows-body [tabindex='0']").press("ArrowRight")
-    assert "system-7" in cell.evaluate(read_popup)
+    expect(names).to_contain_text("system-7")
+    expect(names).to_be_in_viewport(ratio=1)
     page.keyboard.press("Escape")
-    assert cell.evaluate(read_popup) == "none"
+    expect(names).to_have_count(0)
 
     page.emulate_media(reduced_motion="no-preference")
     page.evaluate(WATCH_GROWTH)

@@ -5,6 +5,7 @@ import { buildNodeCell } from '../board/stage/node-cell.js';
 import { listNodeNotes } from '../board/stage/nodes-now.js';
 import { redraw } from '../board/picture/server-html.js';
 import { h } from '../dom.js';
+import '../rows/bar-names.js';
 import { namePods } from '../rows/brick-names.js';
 import { buildCell, buildHeading, buildHiddenText } from '../rows/cells.js';
 import { TALL_ROW, toRem } from '../rows/layout.js';
@@ -63,10 +64,6 @@ function buildPods(row, { width, room, isNarrow }) {
     const pod = pods.find(({ key }) => brick.title.startsWith(`${key}: `));
     if (pod) brick.title = `${pod.key}: ${pod.requests}`;
   }
-  cell.addEventListener('keydown', (/** @type {KeyboardEvent} */ { key }) => {
-    if (key === 'Escape') cell.setAttribute('data-dismissed', ''); // hides the names that the focus shows
-  });
-  cell.addEventListener('blur', () => cell.removeAttribute('data-dismissed'));
   return cell;
 }
 

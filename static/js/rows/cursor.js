@@ -15,10 +15,6 @@ export class GridCursor {
   constructor(body) {
     this.body = body;
     body.addEventListener('keydown', (event) => this.handleKey(event));
-    body.addEventListener(
-      'focusout',
-      ({ target }) => /** @type {Element} */ (target).removeAttribute('data-dismissed'),
-    );
     body.addEventListener('focusin', ({ target }) => this.followFocus(/** @type {HTMLElement} */ (target)));
   }
 
@@ -54,7 +50,6 @@ export class GridCursor {
   /** @param {KeyboardEvent} event */
   handleKey(event) {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    if (event.key === 'Escape') this.placeTabStop()?.setAttribute('data-dismissed', ''); // hides a bar's names
     const isPress = event.key === 'Enter' || (event.key === ' ' && this.placeTabStop()?.dataset.action === 'guess');
     if (!isPress && !(event.key in MOVES)) return;
     event.preventDefault();

@@ -6,6 +6,7 @@ import { morph, morphInert } from '../morph.js';
 import { redraw } from '../board/picture/server-html.js';
 import { buildNotes, buildZones } from '../board/stage/lists.js';
 import { getLeft, getWidth, hasColumn, LAST, place, sum } from './columns.js';
+import './bar-names.js';
 import { GridCursor } from './cursor.js';
 import { findDecision } from './decision.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
