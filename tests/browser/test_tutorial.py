@@ -121,6 +121,11 @@ def test_the_readme_leads_from_a_step_to_the_admin_and_to_another_node(visit, wr
     click_control(page, next(phrases))
     expect(sentence).to_contain_text(f"goes to {second_node}")
     assert next(phrases, None) is None
+    click_control(page, "Step")
+    expect(sentence).to_contain_text("nodes that tie")
+    settle(page)
+    table = page.locator("workload-table")  # the tie-break may leave it no room, but never just an empty strip
+    assert table.is_hidden() or table.get_by_role("heading").is_visible()
 
 
 def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_kubernetes_1_16(

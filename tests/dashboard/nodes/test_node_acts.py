@@ -97,6 +97,10 @@ def test_a_drain_does_what_its_forecast_says(mira, lab, ignore):
 
 @pytest.mark.slow
 def test_a_deletion_does_what_its_forecast_says(mira, lab):
+    node = Node.objects.get(cluster=lab, name="node-0")
+    for address in ("/c/lab/nodes/node-0/delete/", f"/admin/scheduler/node/{node.pk}/delete/"):
+        page = mira.get(address)
+        assert (page.status_code, "after the drain" in page.text.lower()) == (200, False)
     act(mira, lab, "delete")
     assert not Node.objects.filter(cluster=lab, name="node-0").exists()
     assert {key[2] for key in forecast_last(lab).outcome.failing} == {"bare-1", "huge", "db"}
