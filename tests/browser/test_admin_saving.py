@@ -1,5 +1,6 @@
 """What only a browser shows of saving in the admin: a double click, and a warning after the drawer."""
 
+from django.contrib.auth.models import User
 from playwright.sync_api import expect
 
 from scheduler.models import Node, Pod
@@ -37,7 +38,8 @@ def test_a_double_click_saves_once_and_the_drawer_shows_a_refusal(visit, writer)
 
 def test_typed_and_added_rows_survive_the_browsers_back(visit, writer):
     elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo"))
-    page = visit().log_in().open("/admin/scheduler/node/add/?cluster=demo")
+    visitor = visit().log_in()
+    page = visitor.open("/admin/scheduler/node/add/?cluster=demo")
     page.locator("[name=allocatable-amount]").first.fill("7")
     page.locator("#id_labels [data-rows-add]").click()
     page.keyboard.type("added")
@@ -46,6 +48,12 @@ def test_typed_and_added_rows_survive_the_browsers_back(visit, writer):
     expect(page.locator("[name=allocatable-amount]").first).to_have_value("7")
     expect(page.locator("[name=labels-key]").last).to_have_value("added")
     assert elsewhere(Node.objects.count) == 2
+
+    page.go_forward()
+    elsewhere(User.objects.create_superuser, "other")
+    visitor.log_in("other")
+    page.go_back(wait_until="networkidle")
+    expect(page.locator("[name=labels-key]").last).not_to_have_value("added")
 
 
 def test_an_errors_line_number_selects_that_line(visit, writer):

@@ -13,7 +13,8 @@ const findForm = (page = document) => page.querySelector('#content-main [data-ta
 export function keepDraft(restart) {
   const opened = findForm();
   if (!opened) return;
-  const key = `podium-draft:${location.pathname}${location.search}`;
+  const user = opened.querySelector('[data-user-id]')?.getAttribute('data-user-id'); // the next may not see the values
+  const key = `podium-draft:${user}:${location.pathname}${location.search}`;
   let saved = serializeInput(opened);
   addEventListener('submit', ({ target }) => {
     if (target === findForm()) saved = serializeInput(/** @type {HTMLFormElement} */ (target));
