@@ -42,8 +42,8 @@ def list_troubles(end: RunEnd) -> list[_Trouble]:
         _Trouble(end.stranded, "pod", ("is on a down or missing node", "are on down or missing nodes"), "problems"),
         _Trouble(end.unready, "workload", _inflect("have", "pods that are not Ready"), "both", end.why_unready),
         _Trouble(end.evicted, "workload", _inflect("keep", "losing pods"), "neither"),
-        _Trouble(end.failing, "workload", _inflect("have", "a failing controller"), "both", end.why_failing),
         _Trouble(end.outdated, "workload", _inflect("have", "old pods"), "neither", end.why_outdated),
+        _Trouble(end.failing, "workload", _inflect("have", "a failing controller"), "both", end.why_failing),
     ]
     return [trouble for trouble in troubles if trouble.keys]
 

@@ -23,7 +23,7 @@ from scheduler.services.loading.imports import cluster_import
 from scheduler.services.resources.workloads import controllers_switch, workloads_scale
 from scheduler.services.trials.forecasts import get_pair
 from scheduler.services.writing import remaining_steps, snapshot_analyses
-from scheduler.services.writing.projection.rebuild import history
+from scheduler.services.writing.projection.rebuild import differences, history
 from scripts.busy_cluster import build_cluster
 from tests.scheduler.playing import finish_run, make_random_edit, read_head, read_run
 from tests.what_if.admission_objects import policy
@@ -79,6 +79,7 @@ def test_a_scale_logs_no_reconcile_of_the_workloads_at_rest_and_runs_as_forecast
     reconciled = {event.happening.name for event in events if event.kind == "Reconciled"}
     assert {"app-0", "app-0-abc", "app-2"} <= reconciled
     assert not {"app-1", "app-1-abc"} & reconciled
+    assert differences(cluster.pk) == []
     assert all(
         budget.status.disruptions_allowed == 1 for budget in store.state_at(cluster.pk).objects("PodDisruptionBudget")
     )

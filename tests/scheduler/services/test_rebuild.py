@@ -42,6 +42,7 @@ def test_random_lives_meet_every_kind_of_event():
         "PodNominated",
         "BindingAwaited",
         "TieWinnerChosen",
+        "ReconcilesSkipped",  # only in large clusters; test_quiet_families.py rebuilds one
         *only_in_mirrors,
     }
 
