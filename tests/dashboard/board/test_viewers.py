@@ -88,9 +88,9 @@ class WeekdayBackend:
 def test_another_backend_is_asked_at_each_poll(settings, monkeypatch):
     cluster, client = a_cluster(1, 0, 0, name="lab"), log_in(create_user("ann"))
     settings.AUTHENTICATION_BACKENDS = [*settings.AUTHENTICATION_BACKENDS, f"{__name__}.WeekdayBackend"]
-    assert poll(cluster, client) == [Rights()]
+    assert poll(cluster, client) == [Rights(is_logged_in=True)]
     monkeypatch.setattr(WeekdayBackend, "is_granting", True)
-    assert poll(cluster, client) == [Rights(True, True, True, True)]
+    assert poll(cluster, client) == [Rights(True, True, True, True, is_logged_in=True)]
 
 
 class StaffBackend(ModelBackend):
@@ -142,6 +142,6 @@ def test_an_inactive_user_whom_the_backend_admits_has_no_rights(settings):
     settings.AUTHENTICATION_BACKENDS = [ALLOW_ALL]
     cluster, client = a_cluster(1, 0, 0, name="lab"), Client()
     client.force_login(User.objects.create(username="ann", is_superuser=True))
-    assert poll(cluster, client) == [Rights(True, True, True, True)]
+    assert poll(cluster, client) == [Rights(True, True, True, True, is_logged_in=True)]
     User.objects.update(is_active=False)
-    assert poll(cluster, client) == [Rights()]
+    assert poll(cluster, client) == [Rights(is_logged_in=True)]
