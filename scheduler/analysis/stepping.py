@@ -188,7 +188,7 @@ def _has_visible_work(trial: Simulation) -> bool:
 
 
 def force_controllers(state: Simulation, load_facts: LoadFacts, *, wakes_autoscalers: bool) -> list[Event]:
-    """Do `start_needed_controllers` although they may have nothing to do, for a comparison with a run that has."""
+    """Switch the controllers on, whether or not they have work, and return the events."""
     facts = load_facts(state)
     events = _start_controllers(state, facts)
     return events + _wake_autoscalers(state) if wakes_autoscalers else events
