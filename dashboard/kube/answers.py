@@ -115,6 +115,7 @@ def negotiate_form(
     request: HttpRequest,
     address: Address,
     *,
+    command: str,
     is_masked: bool,
     is_watch: bool,
     is_own: Callable[[ObjectKey], bool] | None = None,
@@ -147,7 +148,7 @@ def negotiate_form(
         kind == partial,
         is_own,
         is_helm_lookup=is_lookup and is_from_helm(request),
-        is_rollback=is_read and request.headers.get("kubectl-command") == "kubectl rollout undo",
+        is_rollback=is_read and command == "kubectl rollout undo",
     )
 
 

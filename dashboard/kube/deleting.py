@@ -63,7 +63,7 @@ def evict(call: Call, address: Address, eviction: Any) -> Manifest:
     options = parse_delete_options(dig(eviction, "deleteOptions", {}))
     if uid := dig(eviction, "metadata.uid"):
         options = options._replace(preconditions={"uid": uid} | options.preconditions)
-    is_drain = call.request.headers.get("kubectl-command") == "kubectl drain"
+    is_drain = call.command == "kubectl drain"
     _commit_deletion(partial(api_requests.evict_pod, is_drain=is_drain), call, address, options)
     return build_status(201)
 

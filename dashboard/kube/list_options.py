@@ -31,7 +31,7 @@ def find_deletion_version(call: Call, selection: Selection) -> Version | None:
     kubectl waits for the name to go. If its list already had a successor, such as a StatefulSet's pod, it would wait
     for ever. That is rare in a real cluster, but here a grace period takes a second.
     """
-    is_waiting = call.request.headers.get("kubectl-command") in _AWAITING_COMMANDS and call.session
+    is_waiting = call.command in _AWAITING_COMMANDS and call.session
     if not is_waiting or selection.require("metadata.name") is None or selection.has_writes:
         return None
     edit = Edit.objects.filter(cluster_id=call.cluster_id, session=call.session).only("last_seq").last()
