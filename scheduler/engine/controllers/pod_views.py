@@ -69,6 +69,7 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
         deletion_cost=get_deletion_cost(pod),
         meant_for=(node or get_target_node(msgspec.to_builtins(pod.spec))) if is_daemon else "",
         updating_in_place=(ready is None or ready.status != "True") and is_updating_in_place(pod),
+        labels=labels,
         labelled_for_deletion=SPECIFIED_DELETE in labels,
     )
 

@@ -8,8 +8,9 @@ import re
 from collections.abc import Iterator
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import LabelSelector, ObjectMeta
+from scheduler.engine.objects import ObjectMeta
 from scheduler.engine.objects.base import Manifest, Value
+from scheduler.engine.objects.update_order import Priority, ScatterTerm, UnorderedUpdate
 from scheduler.engine.validation.affinity import validate_label_selector
 from scheduler.engine.validation.rules import MAX_INT32, forbidden, in_range, invalid_value, one_of, required, unique
 from scheduler.engine.validation.templates import TemplateSpec
@@ -25,25 +26,6 @@ _NO_AMOUNT = "must be an integer or a percentage, such as '5%'"
 _MAX_MIN_READY_SECONDS = 300
 
 
-class _Weight(Value, frozen=True):
-    weight: int = 0
-    match_selector: LabelSelector = LabelSelector()
-
-
-class _Priority(Value, frozen=True):
-    weight_priority: tuple[_Weight, ...] = ()
-    order_priority: tuple[Manifest, ...] = ()
-
-
-class _Unordered(Value, frozen=True):
-    priority_strategy: _Priority = _Priority()
-
-
-class _ScatterTerm(Value, frozen=True):
-    key: str = ""
-    value: str = ""
-
-
 class _InPlaceStrategy(Value, frozen=True):
     image_pre_download_parallelism: Amount = None
     image_pre_download_timeout_seconds: int | None = None
@@ -52,9 +34,9 @@ class _InPlaceStrategy(Value, frozen=True):
 
 class _RollingUpdate(RollingUpdate, frozen=True):
     pod_update_policy: str = ""
-    priority_strategy: _Priority = _Priority()
-    scatter_strategy: tuple[_ScatterTerm, ...] = ()
-    unordered_update: _Unordered | None = None
+    priority_strategy: Priority = Priority()
+    scatter_strategy: tuple[ScatterTerm, ...] = ()
+    unordered_update: UnorderedUpdate | None = None
     in_place_update_strategy: _InPlaceStrategy = _InPlaceStrategy()
 
 
@@ -112,7 +94,7 @@ def validate_kruise_spec(kind: str, spec: KruiseSpec, version: str = "") -> Iter
         yield from (error.prefix_path(path) for error in _validate_stateful_set_update(spec, rolling))
 
 
-def _validate_priority(path: str, priority: _Priority) -> Iterator[Invalid]:
+def _validate_priority(path: str, priority: Priority) -> Iterator[Invalid]:
     if priority.weight_priority and priority.order_priority:
         yield forbidden(path, "weightPriority and orderPriority exclude each other")
     for index, term in enumerate(priority.weight_priority):
@@ -122,7 +104,7 @@ def _validate_priority(path: str, priority: _Priority) -> Iterator[Invalid]:
         if not selector.match_labels and not selector.match_expressions:
             yield required(f"{term_path}.matchSelector")
     for index, order in enumerate(priority.order_priority):
-        if not order.get("orderedKey"):
+        if not order.ordered_key:
             yield required(f"{path}.orderPriority[{index}].orderedKey")
 
 

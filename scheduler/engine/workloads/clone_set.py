@@ -8,10 +8,13 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.update_order import Priority, ScatterTerm
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.amounts import BURST, get_scale_max_unavailable, resolve_int_or_percent
 from scheduler.engine.workloads.deletion_order import in_deletion_order
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods, as_owned_pods
+from scheduler.engine.workloads.update_order import scatter_pods, sort_by_priority
 
 INSTANCE_ID, SPECIFIED_DELETE = "apps.kruise.io/cloneset-instance-id", "apps.kruise.io/specified-delete"
 
@@ -31,6 +34,8 @@ class DesiredCloneSet(msgspec.Struct, frozen=True):
     paused: bool = False
     on_delete: bool = False
     min_ready_seconds: int = 0
+    priority: Priority | None = None
+    scatter: tuple[ScatterTerm, ...] = ()
 
     @classmethod
     def of(cls, spec: dict[str, Any]) -> DesiredCloneSet:
@@ -51,6 +56,8 @@ class DesiredCloneSet(msgspec.Struct, frozen=True):
             paused=bool(given.get("paused")),
             on_delete=strategy.get("type") == "OnDelete",
             min_ready_seconds=spec.get("minReadySeconds") or 0,
+            priority=read_field(given.get("priorityStrategy"), Priority, None),
+            scatter=read_field(given.get("scatterStrategy"), tuple[ScatterTerm, ...], ()),
         )
 
 
@@ -161,13 +168,23 @@ def _plan_replacements(
     if limit <= new_down or (down >= limit and down == new_down):
         return []
     replaced = []
-    for pod in in_deletion_order(_list_outdated_pods(given, updated), now_us, min(too_many, limit - new_down)):
+    for pod in _choose_next_updates(desired, given, updated, now_us, min(too_many, limit - new_down)):
         if pod.is_available(seconds, now_us):
             if down >= limit:
                 break
             down += 1
         replaced.append(PodDeletion(pod.name, "replaced"))
     return replaced
+
+
+def _choose_next_updates(
+    desired: DesiredCloneSet, given: OwnedPods, updated: str, now_us: int, count: int
+) -> list[OwnedPod]:
+    is_reordered = desired.priority or desired.scatter
+    order = in_deletion_order(_list_outdated_pods(given, updated), now_us, None if is_reordered else count)
+    if desired.priority:
+        order = sort_by_priority(order, desired.priority)
+    return scatter_pods(order, desired.scatter, given.active.values())[:count]
 
 
 def _count_unavailable_updated(given: OwnedPods, updated: str, min_ready_seconds: int, now_us: int) -> int:

@@ -32,6 +32,7 @@ class OwnedPod(msgspec.Struct, frozen=True, gc=False):
     meant_for: str = ""
     updating_in_place: bool = False
     labelled_for_deletion: bool = False
+    labels: Mapping[str, str] = {}
 
     @property
     def is_active(self) -> bool:

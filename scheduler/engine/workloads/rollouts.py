@@ -35,6 +35,5 @@ def read_rollout(kind: str, spec: Manifest) -> _Rollout:
     if kind not in ("StatefulSet", "AdvancedStatefulSet"):
         return _Rollout(bool(spec.get("paused")), strategy.get("type") == "OnDelete")
     desired = DesiredStatefulSet.of("", spec, advanced=kind == "AdvancedStatefulSet")
-    is_unordered = desired.advanced and strategy.get("unorderedUpdate") is not None
-    first = None if is_unordered else desired.find_first_updated()
+    first = None if desired.unordered else desired.find_first_updated()
     return _Rollout(desired.paused, desired.on_delete, desired.partition, desired.count_kept(), first)

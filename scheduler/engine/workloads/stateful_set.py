@@ -10,23 +10,27 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.update_order import UnorderedUpdate
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.amounts import BURST, get_scale_max_unavailable, resolve_int_or_percent
 from scheduler.engine.workloads.owned import SECOND_US, OwnedPod, OwnedPods
+from scheduler.engine.workloads.update_order import sort_by_priority
 
 MAX_ORDINALS = 150_000
 """The limit on ordinals, equal to a cluster's pod limit. A reserveOrdinals entry that reaches it is ignored."""
 
 
 class DesiredStatefulSet(msgspec.Struct, frozen=True):
-    """The desired spec of a StatefulSet. `coming`, `reserved` and `paused` apply only to an Advanced StatefulSet.
+    """The desired spec of a StatefulSet. The last four fields here apply only to an Advanced StatefulSet.
 
     - `unavailable`: the maximum number of unavailable pods during an update. A plain StatefulSet uses it only
       with `has_budget`, which is the gate MaxUnavailableStatefulSet.
     - `coming`: the maximum number of unavailable pods while scaling up in parallel, or None for no limit.
     - `reserved`: the ordinals to skip. Higher ordinals are used instead.
     - `paused`: whether updates are paused.
+    - `unordered`: if it is set, the partition keeps any pods at the current revision, not the lowest ordinals.
     """
 
     name: str
@@ -43,6 +47,7 @@ class DesiredStatefulSet(msgspec.Struct, frozen=True):
     paused: bool = False
     has_budget: bool = False
     unready_first: bool = True
+    unordered: UnorderedUpdate | None = None
 
     @classmethod
     def of(
@@ -99,6 +104,7 @@ def _read_advanced_fields(spec: dict[str, Any], rolling: dict[str, Any], replica
         "coming": None if coming is None else max(resolve_int_or_percent(coming, replicas, up=False), 1),
         "reserved": frozenset(_parse_reserved_ordinals(reserved if isinstance(reserved, list) else ())),
         "paused": bool(rolling.get("paused")),
+        "unordered": read_field(rolling.get("unorderedUpdate"), UnorderedUpdate, None),
     }
 
 
@@ -198,9 +204,11 @@ class _Planner:
         left = desired.coming if desired.parallel else 1
         if left is None and len(self.pods) - len(self.extra) == desired.replicas:
             return found, False
+        lacking = desired.count_kept() - len(self._list_outdated(updated)) if desired.unordered else 0
         for at in self.wanted:
             if at not in self.pods:
-                found.append(PodCreation(current if at < self.first_updated else updated, desired.pod(at)))
+                is_kept = len(found) < lacking if desired.unordered else at < self.first_updated
+                found.append(PodCreation(current if is_kept else updated, desired.pod(at)))
                 if len(found) == BURST:
                     return found, True
             if left is not None and at not in self.healthy:
@@ -221,16 +229,26 @@ class _Planner:
         return [PodDeletion(self.pods[at].name, "scaled down") for at in going if self.pods[at].is_active]
 
     def plan_replacements(self, updated: str) -> list[PodDeletion]:
-        """Return the outdated pods to delete now for a rolling update, from the highest
-        ordinal down to the partition.
-        """
+        """Return the outdated pods to delete now for a rolling update."""
         desired = self.asked
         if desired.on_delete or desired.paused or self.given.at(updated).active == len(self.pods):
             return []
-        order = [at for at in reversed(self.wanted) if at >= self.first_updated]
+        order = self._order_updates(updated)
         choose = self._choose_within_budget if desired.has_budget else self._choose_next
         names = self._choose_batch(order, updated) if desired.advanced else choose(order, updated)
         return [PodDeletion(name, "replaced") for name in names]
+
+    def _list_outdated(self, updated: str) -> list[OwnedPod]:
+        """Return the wanted pods of another revision, from the highest ordinal down."""
+        return [pod for at in reversed(self.wanted) if (pod := self.pods.get(at)) and pod.revision != updated]
+
+    def _order_updates(self, updated: str) -> list[int]:
+        """Return the ordinals that the partition lets an update reach, in the order of their turns."""
+        if not (unordered := self.asked.unordered):
+            return [at for at in reversed(self.wanted) if at >= self.first_updated]
+        waiting = [pod for pod in self._list_outdated(updated) if not pod.deleting]
+        due = sort_by_priority(waiting, unordered.priority_strategy)[: max(len(waiting) - self.asked.count_kept(), 0)]
+        return [self.given.ordinal(pod.name) for pod in due]
 
     def _choose_within_budget(self, order: list[int], updated: str) -> list[str]:
         """Return the outdated pods that are unavailable anyway, then as many others as maxUnavailable allows.
@@ -257,7 +275,7 @@ class _Planner:
         return []
 
     def _choose_batch(self, order: list[int], updated: str) -> list[str]:
-        """Return an Advanced StatefulSet's outdated pods to replace, highest first, until maxUnavailable is reached."""
+        """Return an Advanced StatefulSet's outdated pods to replace, in order, until maxUnavailable is reached."""
         names, down = list[str](), set(self.wanted) - self.healthy
         for at in order:
             pod = self.pods.get(at)
