@@ -107,6 +107,8 @@ class Behavior(msgspec.Struct, frozen=True):
     accepts_certificate_volumes: bool = False
     may_recreate_stateful_sets: bool = False
     counts_resizes_by_pod: bool = False
+    keeps_pod_level_resources: bool = False
+    copies_topology_labels: bool = False
 
     @property
     def minor_version(self) -> str:
@@ -146,6 +148,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "oversized_request_is_unresolvable": True,
         "sidecar_host_ports": True,
         "dynamic_resources": True,
+        "keeps_pod_level_resources": True,
     },
     (34, 2): {"names_untolerated_taint": False, "activates_preemptor_without_victims": False},
     (35, 0): {
@@ -155,6 +158,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "has_toleration_comparisons": True,
         "accepts_env_files": True,
         "accepts_image_volumes": True,
+        "copies_topology_labels": True,
         "requires_complete_device_pools": True,
         "allocations_keep_tolerations": True,
         "counters_per_slice": False,

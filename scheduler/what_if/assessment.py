@@ -99,6 +99,7 @@ from scheduler.what_if.result import (
 from scheduler.what_if.run import Run, TimedChange, needs_copy
 from scheduler.what_if.unavailable_budgets import judge_unavailable_budgets
 from scheduler.what_if.unchecked import judge_ignored_fields
+from scheduler.what_if.unsimulated import judge_unsimulated
 
 MAX_DOUBTED = 50
 """How many workloads with a Pending pod are checked for causes that are not simulated, once one fails for certain."""
@@ -209,6 +210,7 @@ class Assessment:
             self.deleted_claims = len(claims)
             self.add(build_deletion_caveat(run, claims))
         self.collect(judge_devices(run))
+        self.collect(judge_unsimulated(run))
         self.collect(judge_unavailable_budgets(run, self.baseline.source))
         self.collect(judge_ignored_fields(state, map(self.find_owner, self.counts)))
         self.collect(self._judge_quiet_pools(workloads))

@@ -26,6 +26,13 @@ class PodGroupSpec(Value, frozen=True):
     priority: int | None = None
     priority_class_name: str | None = None
     preemption_policy: str | None = None
+    disruption_mode: str | dict[str, Any] | None = None
+
+    @property
+    def is_disrupted_together(self) -> bool:
+        """Whether preemption takes all of its pods or none. The mode is a name in 1.36, and an object from 1.37."""
+        mode = self.disruption_mode
+        return mode.get("all") is not None if isinstance(mode, dict) else mode == "PodGroup"
 
 
 class NamedGroup(Value, frozen=True):
