@@ -32,6 +32,7 @@ from scheduler.engine.state.job_status import (
     COMPLETED_INDEXES,
     FAILED_INDEXES,
     find_expiry_us,
+    find_met_success_rule,
     is_indexed,
     read_indexes,
     set_completed_indexes,
@@ -103,8 +104,8 @@ def _get_job(state: SimulationState, key: ObjectKey) -> Workload:
     return cast(Workload, state.cluster.get(*key))
 
 
-def _stop_pods(state: SimulationState, key: ObjectKey) -> None:
-    delete_pods(state, key, [PodDeletion(name, "Job failed") for name in _get_pods(state, key).active])
+def _stop_pods(state: SimulationState, key: ObjectKey, why: str = "Job failed") -> None:
+    delete_pods(state, key, [PodDeletion(name, why) for name in _get_pods(state, key).active])
 
 
 def _reconcile_fully(state: SimulationState, key: ObjectKey) -> int:
@@ -161,6 +162,8 @@ def _follow_completions(state: SimulationState, key: ObjectKey, job: Workload) -
 
 def _decide_end(state: SimulationState, key: ObjectKey, job: Workload) -> Manifest:
     failure = find_failure(job)
+    if not failure and (rule := find_met_success_rule(job)) is not None:
+        return set_condition(job, "SuccessCriteriaMet", "SuccessPolicy", f"Matched rules at index {rule}", state.now_us)
     if not failure and _has_succeeded(job, _get_pods(state, key)):
         return set_condition(job, "SuccessCriteriaMet", *COMPLETIONS_REACHED, state.now_us)
     if not failure and _has_expired(state, job):
@@ -187,14 +190,14 @@ def _count_pods(state: SimulationState, key: ObjectKey) -> Manifest:
 
 
 def _finish(state: SimulationState, key: ObjectKey, job: Workload) -> None:
-    """Stop the pods of a Job whose end is decided, which count as failed. Once they are gone, it has ended."""
-    failed = read_status_count(status_of(job), "failed") + len(_get_pods(state, key).active)
-    _stop_pods(state, key)
+    """Stop the pods of a Job whose end is decided, and end it once they are gone. If it fails, they count as failed."""
+    failure = job.find_condition("FailureTarget")
+    failed = read_status_count(status_of(job), "failed") + (len(_get_pods(state, key).active) if failure else 0)
+    _stop_pods(state, key, "Job failed" if failure else "Job succeeded")
     change = _count_pods(state, key) | {"failed": failed or None}
     if change["terminating"]:
         _change_status(state, key, change)
         return
-    failure = job.find_condition("FailureTarget")
     decision = failure or job.find_condition("SuccessCriteriaMet") or {}
     reason, message = str(decision.get("reason", "")), str(decision.get("message", ""))
     change |= set_condition(job, "Failed" if failure else "Complete", reason, message, state.now_us)

@@ -4,11 +4,17 @@ import sys
 
 from scheduler.engine.clock import SECOND_US, format_second, parse_time
 from scheduler.engine.objects import Pod, Workload
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import Manifest, Value, dig, read_field
 from scheduler.engine.objects.hooks import HELM_HOOK
 from scheduler.engine.values.endings import read_job_ending
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.engine.workloads.indexes import INDEX_LABEL, count_indexes, format_indexes, parse_indexes
+from scheduler.engine.workloads.indexes import (
+    INDEX_LABEL,
+    count_indexes,
+    format_indexes,
+    intersect_indexes,
+    parse_indexes,
+)
 from scheduler.engine.workloads.job import resolve_completions
 
 COMPLETED_INDEXES, FAILED_INDEXES = "completedIndexes", "failedIndexes"
@@ -54,6 +60,24 @@ def set_completed_indexes(job: Workload, indexes: list[range]) -> Manifest:
     listed = count_indexes(parse_indexes(status.get(COMPLETED_INDEXES), sys.maxsize))
     unlisted = max(read_field(status.get("succeeded"), int, 0) - listed, 0)
     return {"succeeded": count_indexes(indexes) + unlisted, COMPLETED_INDEXES: format_indexes(indexes) or None}
+
+
+class _SuccessRule(Value, frozen=True):
+    succeeded_indexes: str | None = None
+    succeeded_count: int | None = None
+
+
+def find_met_success_rule(job: Workload) -> int | None:
+    """Return the position of the first rule of an Indexed Job's `successPolicy` that holds, if any."""
+    if not job.spec.success_policy or not is_indexed(job) or not (done := read_indexes(job, COMPLETED_INDEXES)):
+        return None
+    rules = read_field(dig(job.spec.success_policy, "rules"), list[_SuccessRule], [])
+    for position, rule in enumerate(rules):
+        named = parse_indexes(rule.succeeded_indexes, _get_completions(job) or 0)
+        counted = done if rule.succeeded_indexes is None else intersect_indexes(named, done)
+        if 0 < (rule.succeeded_count or count_indexes(named)) <= count_indexes(counted):
+            return position
+    return None
 
 
 def count_failed_indexes(job: Workload) -> int:

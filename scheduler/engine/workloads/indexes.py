@@ -22,6 +22,10 @@ def count_indexes(ranges: Iterable[range]) -> int:
     return sum(map(len, ranges))
 
 
+def intersect_indexes(first: Iterable[range], second: list[range]) -> list[range]:
+    return _merge(range(max(one.start, other.start), min(one.stop, other.stop)) for one in first for other in second)
+
+
 def iterate_free_indexes(done: Iterable[range], taken: Container[int | None], completions: int) -> Iterator[int]:
     start = 0
     for span in (*_merge(done), range(completions, completions)):

@@ -183,6 +183,50 @@ def test_a_job_fails_as_a_real_one_does(kube, script, spec, reason, failed, kept
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("rule", "succeeded"),
+    [
+        ({"succeededIndexes": "1"}, 2),
+        ({"succeededCount": 3}, 3),
+        ({"succeededIndexes": "0,2-3", "succeededCount": 2}, 3),
+    ],
+)
+def test_a_job_succeeds_as_soon_as_a_rule_of_its_policy_holds(kube, rule, succeeded):
+    policy = {"rules": [{"succeededIndexes": "4"}, rule]}
+    kube.create(JOBS, build_job("sleep 5", **INDEXED | {"completions": 5, "parallelism": 1}, successPolicy=policy))
+    finish_run(kube.cluster)
+    status = kube.get(f"{JOBS}/sum")["status"]
+    assert list_conditions(kube) == [("SuccessCriteriaMet", "SuccessPolicy"), ("Complete", "SuccessPolicy")]
+    assert (status["succeeded"], status["conditions"][-1]["message"]) == (succeeded, "Matched rules at index 1")
+
+
+@pytest.mark.slow
+def test_the_pods_that_a_success_policy_stops_have_not_failed(kube):
+    start(kube, build_job("sleep 9", **INDEXED, successPolicy={"rules": [{"succeededCount": 1}]}))
+    wait(kube, 3)
+    require_success(
+        kube.send("DELETE", f"{PODS}/{kube.get(PODS)['items'][0]['metadata']['name']}?gracePeriodSeconds=0")
+    )
+    wait(kube, 1)
+    failed = kube.get(f"{JOBS}/sum")["status"].get("failed")
+    finish_run(kube.cluster)
+    status = kube.get(f"{JOBS}/sum")["status"]
+    assert (status["succeeded"], status.get("failed"), list_statuses(kube)) == (1, failed, ["Completed"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("script", "restart", "status"),
+    [("sleep 60", "Never", "Error"), ("serve", "Always", "Error"), ("sleep 3", "Never", "Completed")],
+)
+def test_a_pod_fails_at_its_own_deadline(kube, script, restart, status):
+    spec = build_job(script, restart=restart)["spec"]["template"]["spec"] | {"activeDeadlineSeconds": 5}
+    kube.create(PODS, {"metadata": {"name": "once"}, "spec": spec})
+    wait(kube, 7)
+    assert list_statuses(kube) == [status]
+
+
+@pytest.mark.slow
 def test_a_deadline_counts_from_the_resumption(kube):
     start(kube, build_job("sleep 5", activeDeadlineSeconds=8))
     wait(kube, 2)
