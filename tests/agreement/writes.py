@@ -38,6 +38,7 @@ CREATIONS = {
     "the priority of its class": (POD, {"priorityClassName": "high", "priority": 1000}, ""),
     "another priority": (POD, {"priority": 5}, "must not be provided"),
     "overhead without a class": (POD, {"overhead": {"cpu": "1"}}, "RuntimeClass"),
+    "empty overhead": (POD, {"overhead": {}}, "RuntimeClass"),
     "a restart policy that is dropped": (POD, change_container(restartPolicy="Sometimes"), ""),
     "a long sleep": (POD, change_container(lifecycle={"preStop": {"sleep": {"seconds": 31}}}), "preStop.sleep"),
     "an invalid prefix": (JOB, {"metadata": {"generateName": "a_b"}}, "generateName"),

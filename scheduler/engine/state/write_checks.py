@@ -139,8 +139,8 @@ def _check_priority(state: SimulationState, spec: Manifest, is_complete: bool) -
 def _check_overhead(state: SimulationState, spec: Manifest) -> None:
     name = spec.get("runtimeClassName", "")
     runtime = cast(RuntimeClass | None, state.cluster.get("RuntimeClass", "", name))
-    if not spec.get("overhead") or (name and runtime is None):
+    if "overhead" not in spec or (name and runtime is None):
         return
     defined = runtime.overhead.pod_fixed if runtime and runtime.overhead else None
-    if not are_equivalent(spec["overhead"], defined, "overhead"):
+    if defined is None or not are_equivalent(spec["overhead"], defined, "overhead"):
         raise Rejected("pod rejected: its overhead must be the one that its RuntimeClass defines")
