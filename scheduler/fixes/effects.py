@@ -144,8 +144,11 @@ def find_daemon_rivals(run: TrialRun, pod_key: str) -> list[Pod]:
     A trial binds their pods first. In a cluster, and in a run, the Pending pod can get there before them.
     """
     pod, known = run.after.pod(pod_key), run.before.cluster.infos
-    daemons = [placed for placed in run.list_placed() if is_daemon(placed) and placed.node_name not in known]
-    if not daemons or pod is None or pod.node_name or not run.after.queued(pod_key):
+    if pod is None or pod.node_name or not run.after.queued(pod_key):
+        return []
+    added = sorted(run.after.cluster.infos.keys() - known.keys())
+    daemons = [info.pod for name in added for info in run.after.cluster.pods_on(name) if is_daemon(info.pod)]
+    if not daemons:
         return []
     cycle = run.after.new_cycle(pod, all_nodes=True).run_filters()
     return daemons if not len(cycle.feasible) and fits_without(cycle, daemons) else []
