@@ -58,7 +58,7 @@ def draw_steps(rng):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", sample_cases(range(5, 155), every=50))
+@pytest.mark.parametrize("seed", sample_cases([*range(5, 150), *range(5)], every=50))
 def test_skipping_retries_changes_no_decision_or_cycle_number(seed, monkeypatch):
     objects = [*zoned_nodes(), priority_class("high", 9), workload("StatefulSet", "web", 1)]
     arguments = objects, list(draw_steps(random.Random(seed))), VERSIONS[seed % 3]
