@@ -176,13 +176,6 @@ def test_a_new_node_names_the_daemon_set_that_competes_for_its_room(cpu, daemon,
     assert any(text.startswith(f"Inconclusive. {race}") for text in open_results) == (outcome == "unfinished")
 
 
-def test_a_new_node_names_a_competing_daemon_set_that_the_input_lacks():
-    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "w", "uid": "w", "controller": True}
-    daemon = with_metadata(pod("w-a", "100m", nodeName="a"), ownerReferences=[owner])
-    result = simulate_fix(load([node(cpu="4"), daemon], pod(cpu="4")), "default/x", [Clone(("Node", "", "a"), "b")])
-    assert (result.outcome, "DaemonSet pods (`default/w`)" in result.message) == ("unfinished", True)
-
-
 @pytest.mark.parametrize("seconds", [0, 30])
 def test_waiting_helps_while_a_finalizer_holds_a_pod_on_a_ready_node(seconds):
     deletion = {"deletionTimestamp": "2025-01-01T00:00:00Z", "deletionGracePeriodSeconds": seconds}

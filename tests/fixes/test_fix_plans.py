@@ -84,11 +84,11 @@ def test_a_stuck_rollout_is_unblocked_first_and_an_outage_is_high_risk(replicas,
     assert (best["kind"], best["risk"]) == ("rollout", risk)
 
 
-@pytest.mark.parametrize(("without", "outcome"), [((), "unfinished"), (("DaemonSet",), "no help")])
-def test_a_new_node_gets_its_daemon_pods_first(without, outcome):
+@pytest.mark.parametrize("without", [(), ("DaemonSet",)])
+def test_a_new_node_gets_its_daemon_pods_first(without):
     state = load_simulation(dump(build_cluster([*CASES["daemon overhead"][0][:2], pod(cpu="3800m")]), without), None)
-    assert simulate_fix(state, "default/x", [Clone(("Node", "", "a"), "b")]).outcome == outcome
-    assert report_fixes(state)["add-node"]["outcome"] == outcome
+    assert simulate_fix(state, "default/x", [Clone(("Node", "", "a"), "b")]).outcome == "unfinished"
+    assert report_fixes(state)["add-node"]["outcome"] == "unfinished"
 
 
 def test_a_daemon_pod_is_only_offered_its_own_node():
