@@ -71,7 +71,8 @@ def _iterate_pod_selectors(state: SimulationState) -> Iterator[Selector]:
     stated: list[LabelSelector | None] = [
         budget.spec.selector for budget in budgets if isinstance(budget, PodDisruptionBudget)
     ]
-    for pod in state.pods.values():
+    samples = {(id(pod.spec.affinity), id(pod.spec.topology_spread_constraints)): pod for pod in state.pods.values()}
+    for pod in samples.values():  # replicas share those objects: see `intern_template`
         stated += (constraint.label_selector for constraint in pod.spec.topology_spread_constraints or ())
         if pod.spec.affinity:
             yield from (term.selector for _, term, _ in get_valid_terms(PodInfo(pod)).weighted())
