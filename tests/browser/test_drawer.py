@@ -2,7 +2,6 @@
 
 import re
 
-import pytest
 from playwright.sync_api import expect
 
 from scheduler.manifests.sources import Source
@@ -17,7 +16,6 @@ from tests.scheduler.admin.admin_page import ZONE
 from tests.scheduler.builders import a_cluster
 
 
-@pytest.mark.quick
 def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_nine_clicks_and_step_places_them(visit):
     elsewhere(create_users)
     page = visit().log_in("operator").open("/")

@@ -261,7 +261,7 @@ def forget_assignments():
         fold._results.clear()
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_no_colour_or_short_name_changes_or_is_shared_within_a_run(admin_client, monkeypatch, seed):
     random = Random(seed)

@@ -170,7 +170,7 @@ def check_last_edit(client, cluster):
     return sum(piece.pods for piece in pieces if piece.sign)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK)
 def test_the_board_marks_the_table_and_run_does_what_it_says(admin_client, name, seed):
     cluster, rng = create(name), random.Random(f"marks {name} {seed}")
