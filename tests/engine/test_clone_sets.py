@@ -7,7 +7,8 @@ from scheduler.analysis.workloads.lost_nodes import explain_unreplaced
 from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteObject
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.codec.codec import encode_checkpoint
-from scheduler.engine.workloads.clone_set import INSTANCE_ID, SPECIFIED_DELETE
+from scheduler.engine.workloads.clone_set import INSTANCE_ID
+from scheduler.engine.workloads.owned import SPECIFIED_DELETE
 from tests.engine.workload_world import World, a_template, a_united_deployment, a_workload
 
 ALPHA, BETA = "apps.kruise.io/v1alpha1", "apps.kruise.io/v1beta1"

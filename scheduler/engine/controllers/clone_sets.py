@@ -21,8 +21,8 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.values.suffixes import SUFFIX_LENGTH
 from scheduler.engine.workloads.actions import PodCreation, ReconcileActions
-from scheduler.engine.workloads.clone_set import INSTANCE_ID, SPECIFIED_DELETE, DesiredCloneSet, plan_clone_set
-from scheduler.engine.workloads.owned import OwnedPods
+from scheduler.engine.workloads.clone_set import INSTANCE_ID, DesiredCloneSet, plan_clone_set
+from scheduler.engine.workloads.owned import SPECIFIED_DELETE, OwnedPods
 
 _LIFECYCLE_STATE = "lifecycle.apps.kruise.io/state"
 

@@ -14,7 +14,6 @@ from scheduler.engine.state.job_status import get_pod_index
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.workloads.clone_set import SPECIFIED_DELETE
 from scheduler.engine.workloads.daemon_template import get_target_node
 from scheduler.engine.workloads.deletion_order import get_deletion_cost
 from scheduler.engine.workloads.in_place import is_updating_in_place
@@ -70,7 +69,6 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
         meant_for=(node or get_target_node(msgspec.to_builtins(pod.spec))) if is_daemon else "",
         updating_in_place=(ready is None or ready.status != "True") and is_updating_in_place(pod),
         labels=labels,
-        labelled_for_deletion=SPECIFIED_DELETE in labels,
     )
 
 

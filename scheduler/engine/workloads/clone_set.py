@@ -16,7 +16,7 @@ from scheduler.engine.workloads.deletion_order import in_deletion_order
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods, as_owned_pods
 from scheduler.engine.workloads.update_order import scatter_pods, sort_by_priority
 
-INSTANCE_ID, SPECIFIED_DELETE = "apps.kruise.io/cloneset-instance-id", "apps.kruise.io/specified-delete"
+INSTANCE_ID = "apps.kruise.io/cloneset-instance-id"
 
 
 class DesiredCloneSet(msgspec.Struct, frozen=True):

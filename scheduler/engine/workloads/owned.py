@@ -9,6 +9,7 @@ import msgspec
 from scheduler.engine.clock import LATEST_US
 
 SECOND_US = 1_000_000
+SPECIFIED_DELETE = "apps.kruise.io/specified-delete"
 _READY_SINCE = itemgetter(0)
 
 
@@ -31,7 +32,6 @@ class OwnedPod(msgspec.Struct, frozen=True, gc=False):
     deletion_cost: int = 0
     meant_for: str = ""
     updating_in_place: bool = False
-    labelled_for_deletion: bool = False
     labels: Mapping[str, str] = {}
 
     @property
@@ -150,7 +150,7 @@ class OwnedPods:
             found.active += 1
             if pod.updating_in_place:
                 self.updating_in_place.add(pod.name)
-            if pod.labelled_for_deletion:
+            if SPECIFIED_DELETE in pod.labels:
                 self.labelled_for_deletion.add(pod.name)
             if pod.ready:
                 found.ready += 1

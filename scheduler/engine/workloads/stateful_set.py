@@ -23,7 +23,7 @@ MAX_ORDINALS = 150_000
 
 
 class DesiredStatefulSet(msgspec.Struct, frozen=True):
-    """The desired spec of a StatefulSet. The last four fields here apply only to an Advanced StatefulSet.
+    """The desired spec of a StatefulSet. Only an advanced one has `coming`, `reserved`, `paused` and `unordered`.
 
     - `unavailable`: the maximum number of unavailable pods during an update. A plain StatefulSet uses it only
       with `has_budget`, which is the gate MaxUnavailableStatefulSet.

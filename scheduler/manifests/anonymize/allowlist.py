@@ -29,9 +29,10 @@ from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
 from scheduler.engine.volumes.provisioner import PROVISIONED_BY
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
-from scheduler.engine.workloads.clone_set import INSTANCE_ID, SPECIFIED_DELETE
+from scheduler.engine.workloads.clone_set import INSTANCE_ID
 from scheduler.engine.workloads.deletion_order import DELETION_COST
 from scheduler.engine.workloads.indexes import INDEX_LABEL
+from scheduler.engine.workloads.owned import SPECIFIED_DELETE
 from scheduler.engine.workloads.pod_identity import HASH, POD_INDEX, POD_NAME, REVISION_HASH, TEMPLATE_GENERATION
 from scheduler.manifests.warnings import CREATED_BY_ITSELF, HOSTNAME
 
