@@ -25,31 +25,24 @@ from tests.release.recordings import PROGRAMS
 # The names that the manual of the recorded release shows, each with the arguments that it passes by keyword.
 NAMES = {
     "scheduler.models": "Cluster Node Pod UnitedDeployment KubeObject Event QueueEntry Profile",
-    "scheduler.services": "take_step execute(actor) write(actor) cluster_create objects_apply cycle_step run_start"
-    " cluster_branch undo nodes_drain(ignore_budgets)",
+    "scheduler.services": "take_step(actor) execute(actor) write(actor) cluster_create objects_apply(actor)"
+    " objects_replace(actor) cycle_step(actor) run_start(speed,until) run_pause cluster_branch undo(actor) redo(actor)"
+    " nodes_drain(actor,ignore_budgets,grace_seconds,force,delete_emptydir_data)",
     "scheduler.store": "reading(seq) state_at(seq)",
-    "scheduler.execution": "decide(cluster_id,observe,range_size)",
-    "scheduler.analysis.dry_run": "dry_run",
-    "scheduler.fixes.search": "Search",
-    "scheduler.manifests.admit": "Admission.create",
+    "scheduler.analysis.dry_run": "dry_run(budget)",
     "scheduler.manifests.demo": "demo_manifests",
     "scheduler.engine.errors": "Invalid Refused",
-    "scheduler.engine.commands": "CreateObject DrainNodes",
+    "scheduler.engine.commands": "CreateObject DrainNodes DeleteObject",
     "scheduler.engine.objects": "kind_of",
+    "scheduler.engine.settings": "Settings",
     "scheduler.engine.simulation.batch": "load_simulation(configuration)",
-    "scheduler.engine.simulation.driver": "Driver(wait,decide) Driver.run_until",
     "scheduler.engine.simulation.simulation": "Simulation.create Simulation.handle Simulation.apply Simulation.pod"
-    " Simulation.objects Simulation.queued Simulation.last_message Simulation.nominated_pods Simulation.new_cycle"
-    " Simulation.cycle_for_open",
-    "scheduler.engine.cycle.schedule_one": "Cycle.run Cycle.pre_filter Cycle.filter Cycle.pre_score Cycle.map"
-    " Cycle.map_whole Cycle.reduce Cycle.finish Cycle.prepared",
-    "scheduler.engine.explain.steps": "evaluate",
-    "scheduler.engine.explain.wording": "format_steps",
-    "scheduler.engine.framework": "CycleContext Nodes Plugin Verdict.where Verdict.of unresolvable unschedulable"
-    " SUCCESS Step",
-    "scheduler.engine.framework.checks": "with_verdict(every)",
-    "scheduler.engine.framework.fixes.change": "Effort Fix pod_patch",
-    "scheduler.engine.framework.fixes.requests": "lowered",
+    " Simulation.objects Simulation.queued Simulation.last_message Simulation.nominated_pods",
+    "scheduler.engine.framework": "Plugin CycleContext ScoreContext Nodes Reads BoolArray Int64Array Status Code"
+    " SUCCESS SKIP unschedulable unresolvable error Verdict.where Verdict.of PreFilterResult PASSED SKIPPED"
+    " PostFilterResult ClaimBinding DeviceReservation MAX_NODE_SCORE default_normalize Step with_verdict(every)"
+    " default_scale Cause Constraint Distance FilterFailure Party PartyQuery Reason ReasonCode Fix Aim Effort"
+    " pod_patch lowered on_event POD NODE Action Registration HintContext HintResult",
     "config.asgi": "application",
 }
 QUESTIONS = {
@@ -160,7 +153,7 @@ def use_simulation() -> dict[str, Any]:
 
     simulation = load_simulation(list(demo_manifests()), configuration={})
     run = dry_run(simulation, [DrainNodes(("general-c-24",))])
-    state = ("pods", "seq", "now_us", "next_timer_us", "cluster", "queue", "profiles", "settings", "tally")
+    state = ("pods", "seq", "now_us", "next_timer_us", "profiles", "settings")
     found = {"is_exhausted": run.is_exhausted, "deleted": bool(run.deleted.keys()), "bound": bool(run.bound)}
     return found | mark(name for name in state if hasattr(simulation, name))
 
