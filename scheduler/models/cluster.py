@@ -9,6 +9,7 @@ from django.db import models, transaction
 from django.urls import reverse
 
 from scheduler.engine.errors import Refused
+from scheduler.models.erasure import plan_erasure
 from scheduler.models.fields import OrderedJSONField
 from scheduler.models.protection import refuse_protected
 from scheduler.models.relation_queries import RelationQuerySet
@@ -35,6 +36,11 @@ def _refuse_head_columns(names: Iterable[str]) -> None:
             )
 
 
+def _prepare_deletion(cluster_ids: list[int]) -> None:
+    _lock_for_deletion(cluster_ids)
+    plan_erasure(cluster_ids)
+
+
 def _lock_for_deletion(cluster_ids: list[int]) -> None:
     """Django deletes a cluster's own row last, which would deadlock with every writer, as those lock it first."""
     deleted = Cluster.objects.filter(pk__in=cluster_ids)
@@ -57,7 +63,7 @@ class _ClusterQuerySet(models.QuerySet["Cluster"]):
 
     def delete(self) -> tuple[int, dict[str, int]]:
         with transaction.atomic(), refuse_protected(self):
-            _lock_for_deletion(list(self.values_list("pk", flat=True)))
+            _prepare_deletion(list(self.values_list("pk", flat=True)))
             return super().delete()
 
     delete.queryset_only = True  # type: ignore[attr-defined]
@@ -218,7 +224,7 @@ class Cluster(TrackedModel):
 
     def delete(self, *args: Any, **kwargs: Any) -> tuple[int, dict[str, int]]:
         with transaction.atomic(), refuse_protected([self]):
-            _lock_for_deletion([self.pk])
+            _prepare_deletion([self.pk])
             return super().delete(*args, **kwargs)
 
     def get_absolute_url(self) -> str:
