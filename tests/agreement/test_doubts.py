@@ -22,6 +22,8 @@ PARTIAL = [merge_patch(node("a"), SERVED), merge_patch(node("b"), SERVED), *WEB]
 HOME = merge_patch({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}, SERVED)
 ACCOUNT = merge_patch(HOME, {"kind": "ServiceAccount", "metadata": {"name": "default", "namespace": "shop"}})
 CLASS = merge_patch(priority_class("high", 1), SERVED)
+SYSTEM_CLASS = merge_patch(priority_class("system-node-critical", 2000001000), {"metadata": {"uid": "class-1"}})
+SCRUBBED = [node("a"), node("b"), *WEB, SYSTEM_CLASS]
 
 
 @pytest.mark.parametrize(
@@ -34,6 +36,8 @@ CLASS = merge_patch(priority_class("high", 1), SERVED)
         ([*PARTIAL, budget("web", minAvailable=1)], "fails"),
         ([*PARTIAL, HOME, ACCOUNT], "unknown"),
         ([*PARTIAL, HOME, CLASS], "ok"),
+        (SCRUBBED, "unknown"),
+        ([*SCRUBBED, ACCOUNT], "ok"),
     ],
 )
 def test_a_drain_needs_the_kinds_that_could_stop_it(objects, verdict):

@@ -43,15 +43,21 @@ def may_lack_kind(state: SimulationState, kind: str) -> bool:
     """Return whether plain files from a real cluster have none of its objects of a kind, and may have left them out.
 
     The manual's kubectl line leaves out no built-in kind. Its output has Namespaces and PriorityClasses,
-    which every cluster has and a casual `kubectl get` has not.
+    which every cluster has and a casual `kubectl get` has not. If the UIDs were replaced, it shows by a ServiceAccount.
     """
     coverage = state.settings.get_coverage()
     if coverage.is_whole or get_kind(kind).resource in coverage.lists or is_known(state, kind):
         return False
     if not any(map(is_from_server, state.objects("Node"))):
-        return False
+        return _is_scrubbed_dump(state) and not any(state.objects(kind)) and not any(state.objects("ServiceAccount"))
     has_namespaces = any(map(is_from_server, state.objects("Namespace")))
     return not (has_namespaces and is_listed(state, "PriorityClass"))
+
+
+def _is_scrubbed_dump(state: SimulationState) -> bool:
+    """Return whether files without a server's UIDs have a PriorityClass that only an API server creates."""
+    found = state.cluster.get("PriorityClass", "", "system-node-critical")
+    return found is not None and bool(found.uid) and not found.uid.startswith("uid-")  # as Podium's own begin
 
 
 def omits_kind(state: SimulationState, kind: str) -> bool:
