@@ -54,6 +54,18 @@ def test_the_verdict_and_the_nodes_are_those_of_the_real_autoscaler(name, tmp_pa
     assert SAYS.get(name, "") in text
 
 
+@pytest.mark.parametrize(("grace_seconds", "added"), [(0, 1), (30, 2)])
+def test_a_terminating_pod_keeps_its_room_when_the_autoscaler_plans(grace_seconds, added):
+    """cluster-autoscaler 1.34.0 counts every bound pod. It added one node where a fake kubelet stopped pods at once."""
+    case = json.loads(gzip.decompress(CASES["apply-rollout-at-maximum"].read_bytes()))
+    for manifest in case["cluster"]["items"]:
+        if manifest["kind"] == "Pod":
+            manifest["spec"]["terminationGracePeriodSeconds"] = grace_seconds
+    question = {"node_groups": ("main:1:10",), "complete": True}
+    result = ask(case["cluster"]["items"], "apply", case["manifest"]["items"], **question)
+    assert (result.verdict, result.nodes_added) == ("ok", added)
+
+
 @pytest.mark.sweep
 @pytest.mark.parametrize("files", [["cluster"], ["cluster", "status"]], ids=["events", "status"])
 @pytest.mark.parametrize(
