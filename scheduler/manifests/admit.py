@@ -1,6 +1,6 @@
 """Gives manifests their defaults and identity, with the lenient checks of an import. `writes.py` judges an edit."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from scheduler.engine import objects
 from scheduler.engine.admission.admission import CONTEXT_KINDS, admit, admit_in_place, assign_identity
@@ -35,13 +35,18 @@ def list_faults(error: Invalid) -> tuple[Invalid, ...]:
 class Admission:
     """Validates and defaults manifests in sequence. An admitted PriorityClass or similar applies to later manifests."""
 
-    def __init__(self, simulation: Simulation, prepared: bool = False) -> None:
+    def __init__(
+        self, simulation: Simulation, prepared: bool = False, inputs: Iterable[Manifest] | None = None
+    ) -> None:
         """Set up admission against the objects in `simulation`.
 
         With `prepared`, manifests must already be valid and free of nulls, and are modified in place.
+        `inputs` are all the manifests of a cluster that is being created.
         """
         self._simulation, self._prepared = simulation, prepared
         self._context = build_admission_context(simulation)
+        if inputs is not None:
+            self._context = self._context.for_input(inputs)
         self._stamp = to_rfc3339(simulation.now_us // 1_000_000 * 1_000_000)
 
     def create(self, manifest: Manifest) -> tuple[str, Manifest]:

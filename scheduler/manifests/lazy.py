@@ -34,7 +34,7 @@ class LazyManifests(Collection[Manifest]):
         """Yield each object's kind and manifest with admission defaults applied, after any missing Namespaces."""
         context = Context.of(
             (entry.manifest for entry in self._entries.values() if entry.kind in CONTEXT_KINDS), behavior
-        )
+        ).for_input(self)
         yield from build_missing_namespaces(self._entries)
         for entry in self._entries.values():
             manifest = entry.manifest

@@ -16,6 +16,7 @@ from scheduler.engine.simulation.actions import FILE_ACTIONS, Action
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import decode_manifest
+from scheduler.engine.state.pod_level_gate import apply_pod_level_gate
 from scheduler.engine.state.removal import check_deletable
 from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.manifests.admit import Admission, InvalidObject
@@ -102,8 +103,8 @@ class _Plan:
         if not self._file.is_strict or action.takes == "name":
             return step
         manifest = unmask_manifest(step.manifest, None if step.action == "add" else self._get_manifest(key))
-        if action.takes == "manifest":
-            manifest = drop_ignored_fields(self._state, manifest)
+        drop_fields = drop_ignored_fields if action.takes == "manifest" else apply_pod_level_gate
+        manifest = drop_fields(self._state, manifest)
         return step if manifest is step.manifest else replace(step, manifest=manifest)
 
     def _predict_manifest(self, at_us: int, step: WrittenStep, action: Action, key: ObjectKey) -> Manifest | None:

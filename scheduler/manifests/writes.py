@@ -23,6 +23,7 @@ from scheduler.engine.objects.sensitive_values import HIDDEN_DIGEST, MASK
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import separate_arrival
 from scheduler.engine.state.object_quotas import check_object_quotas
+from scheduler.engine.state.pod_level_gate import apply_pod_level_gate
 from scheduler.engine.state.policies import check_update, explain_refusal
 from scheduler.engine.validation.creation import check_template
 from scheduler.engine.validation.pods import drops_restart_policies
@@ -231,11 +232,11 @@ def _find_masks(value: Any, path: str) -> Iterator[str]:
 
 
 def drop_ignored_fields(state: Simulation, manifest: Manifest) -> Manifest:
-    """Return the manifest without the mistakes that this version drops before it validates."""
+    """Return the manifest without the fields and mistakes that this version drops before it validates."""
     if drops_restart_policies(state.settings.behavior.version) and may_need_correcting(msgspec.json.encode(manifest)):
         manifest = deepcopy(manifest)
         drop_restart_policies(manifest)
-    return manifest
+    return apply_pod_level_gate(state, manifest)
 
 
 def check_fields(state: Simulation, manifest: Manifest, stored: Manifest | None) -> None:

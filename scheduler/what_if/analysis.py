@@ -32,6 +32,7 @@ from scheduler.what_if.headings import mention_omissions, mention_quiet_pool
 from scheduler.what_if.over_time import comparison
 from scheduler.what_if.question import Kind, Question
 from scheduler.what_if.releases import apply
+from scheduler.what_if.releases.pod_level_gate import drop_from_release, judge_pod_level_gate
 from scheduler.what_if.removal import scale_down
 from scheduler.what_if.result import VERDICTS, Result, decide_verdict, list_caveats, merge_by_owner
 from scheduler.what_if.run import Progress, TimedChange
@@ -67,7 +68,7 @@ class Analysis:
         suggests_fixes: bool = True,
         records_pods: bool = False,
     ) -> None:
-        self.simulation, self.question, self.progress = simulation, question, progress
+        self.simulation, self.question, self.progress = simulation, drop_from_release(simulation, question), progress
         self._solver = comparison.SOLVER if question.is_over_time else SOLVERS[question.kind]
         self._baselines: dict[int, Baseline] = {}
         self._suggests_fixes = suggests_fixes and question.kind not in ("scale-up", "profile")
@@ -256,6 +257,7 @@ class Analysis:
             yield Caveat.unknown("input-omission", text)
         yield Caveat.assumption("version", self.simulation.settings.describe_version())
         yield from (Caveat.assumption("manifest-warning", text) for text in (release.warnings if release else ()))
+        yield from judge_pod_level_gate(self.simulation, release) if release else ()
         is_whole = self.question.complete or self.simulation.settings.get_coverage().is_whole
         yield from (caveat for caveat in list_caveats(result) if not (is_whole and caveat.code == "unlisted-admission"))
         if result.verdict != "fails" and not is_whole and self.question.kind != "profile":

@@ -6,7 +6,6 @@ from contextlib import suppress
 from scheduler.analysis.caveats.records import Caveat
 from scheduler.analysis.workloads.summaries import find_top_owner
 from scheduler.engine.cluster.affinity_terms import get_valid_terms
-from scheduler.engine.cluster.listing import is_from_server
 from scheduler.engine.cluster.pod_groups import find_group_spec, get_group, has_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.errors import Invalid
@@ -21,7 +20,6 @@ from scheduler.what_if.run import Run
 def judge_unsimulated(run: Run) -> Iterator[Caveat]:
     """Yield an unknown for each such behaviour."""
     yield from _judge_preempted_groups(run)
-    yield from _judge_pod_level_resources(run)
     yield from _judge_topology_labels(run)
 
 
@@ -31,18 +29,6 @@ def _judge_preempted_groups(run: Run) -> Iterator[Caveat]:
         if (spec := find_group_spec(run.after.cluster.objects, group)) and spec.is_disrupted_together:
             text = "its pods can only be preempted together, which is not simulated."
             yield Caveat.about("pod-group", group.key, text)
-
-
-def _judge_pod_level_resources(run: Run) -> Iterator[Caveat]:
-    """Doubt new pods with `spec.resources` in a version that drops them, unless a real pod of the cluster has them."""
-    behavior = run.after.settings.behavior
-    if behavior.keeps_pod_level_resources or behavior.is_classic:
-        return
-    created = (pod for pod in run.list_placed() if pod.spec.resources and not is_from_server(pod))
-    owners = {find_top_owner(run.after, get_key("Pod", pod), run.before) for pod in created}
-    if owners and not any(pod.spec.resources and is_from_server(pod) for pod in run.before.pods.values()):
-        text = f"Kubernetes {behavior.minor_version} drops its pod-level resources by default, which is not simulated."
-        yield from (Caveat.about("feature-gate", owner, text) for owner in sorted(owners))
 
 
 def _judge_topology_labels(run: Run) -> Iterator[Caveat]:

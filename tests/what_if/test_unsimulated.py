@@ -7,25 +7,13 @@ from scheduler.engine.simulation.batch import load_simulation
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from tests.what_if.asking import read
-from tests.what_if.manifests import HOSTNAME, ZONE, deployment, node, pod, priority_class, running
-
-POD_LEVEL = {"resources": {"requests": {"cpu": "2"}}}
-FROM_SERVER = {"uid": "0e0c6a4e-5a0b-4f55-9d0e-3b1f6f0a7c11", "creationTimestamp": "2025-01-01T00:00:00Z"}
+from tests.what_if.manifests import HOSTNAME, ZONE, deployment, node, priority_class, running
 
 
 def list_doubts(version, manifest, *objects):
     state = load_simulation([node("n", "a"), *objects], {}, settings=set_version(Settings(), version))
     result = Analysis(state, Question("apply", read([manifest]), seeds=1), suggests_fixes=False).answer()
     return [caveat.code for caveat in result.caveats if caveat.level == "unknown"]
-
-
-@pytest.mark.parametrize(
-    ("version", "is_shown", "doubts"), [("1.33", False, ["feature-gate"]), ("1.33", True, []), ("1.34", False, [])]
-)
-def test_pod_level_resources_need_their_gate_before_1_34(version, is_shown, doubts):
-    old = pod("old", "n", **(POD_LEVEL if is_shown else {}))
-    old["metadata"] |= FROM_SERVER
-    assert list_doubts(version, deployment("web", 1, **POD_LEVEL), old) == doubts
 
 
 @pytest.mark.parametrize(

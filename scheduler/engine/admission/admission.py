@@ -5,11 +5,12 @@ storage/storageclass}, registry/core/pod strategy.
 """
 
 from collections.abc import Callable, Collection, Iterable
+from functools import cache
 
 import msgspec
 
 from scheduler.engine import objects
-from scheduler.engine.admission import new_pods, pod_resources
+from scheduler.engine.admission import new_pods, pod_level_gate, pod_resources
 from scheduler.engine.admission.default_class import assign_default_class
 from scheduler.engine.admission.rejections import Rejected, RejectionCode
 from scheduler.engine.objects import (
@@ -38,7 +39,8 @@ SYSTEM_PRIORITIES = {"system-cluster-critical": CRITICAL_PRIORITY, "system-node-
 
 class Context(msgspec.Struct, frozen=True):
     """The objects that admission looks up: priority, storage and runtime classes by name, and LimitRanges by namespace
-    and name. `behavior` is that of the API server's version.
+    and name. `behavior` is that of the API server's version. `drops_pod_level_resources` is asked about a new
+    object that has them, in a version whose gate is off by default. Without it, the object keeps them.
     """
 
     priority_classes: dict[str, PriorityClass] = {}
@@ -46,6 +48,7 @@ class Context(msgspec.Struct, frozen=True):
     runtime_classes: dict[str, RuntimeClass] = {}
     limit_ranges: dict[str, dict[str, LimitRange]] = {}
     behavior: Behavior = DEFAULT_BEHAVIOR
+    drops_pod_level_resources: Callable[[objects.ObjectKey], bool] | None = None
 
     @classmethod
     def of(cls, manifests: Iterable[Manifest], behavior: Behavior = DEFAULT_BEHAVIOR) -> Context:
@@ -58,12 +61,22 @@ class Context(msgspec.Struct, frozen=True):
         return cls.from_objects(found, behavior)
 
     @classmethod
-    def from_objects(cls, given: Iterable[KubernetesObject], behavior: Behavior = DEFAULT_BEHAVIOR) -> Context:
+    def from_objects(
+        cls,
+        given: Iterable[KubernetesObject],
+        behavior: Behavior = DEFAULT_BEHAVIOR,
+        drops_pod_level_resources: Callable[[objects.ObjectKey], bool] | None = None,
+    ) -> Context:
         """Build an admission context from typed objects."""
-        context = cls({}, {}, {}, {}, behavior)
+        context = cls({}, {}, {}, {}, behavior, drops_pod_level_resources)
         for one in given:
             context.add(one)
         return context
+
+    def for_input(self, manifests: Iterable[Manifest]) -> Context:
+        """Return the context for loading these manifests, of which any may show that a feature gate is on."""
+        is_shown = cache(lambda: pod_level_gate.is_gate_shown(manifests))
+        return msgspec.structs.replace(self, drops_pod_level_resources=lambda key: not is_shown())
 
     def add(self, one: KubernetesObject) -> None:
         """Add a class or LimitRange to the context, so that it applies to later admissions. Other kinds are ignored."""
@@ -110,12 +123,22 @@ def admit_in_place(kind: str, admitted: Manifest, context: Context) -> None:
     # A custom resource that a cluster returned without a namespace is cluster-scoped.
     elif kind in objects.KINDS or "uid" not in metadata or REDUCED_ANNOTATION not in metadata.get("annotations", ()):
         metadata["namespace"] = metadata.get("namespace") or "default"
+    if not context.behavior.keeps_pod_level_resources:
+        _apply_pod_level_gate(kind, admitted, context)
     if kind == "Pod":
         _admit_pod(admitted, context)
     elif kind in _DEFAULTS:
         _DEFAULTS[kind](admitted)
     if kind == "PersistentVolumeClaim":
         assign_default_class(admitted, context.storage_classes.values())
+
+
+def _apply_pod_level_gate(kind: str, admitted: Manifest, context: Context) -> None:
+    if not pod_level_gate.has_pod_level_resources(kind, admitted) or pod_level_gate.is_stored(admitted):
+        return
+    drops = context.drops_pod_level_resources
+    if drops and pod_level_gate.is_gate_off_by_default(context.behavior) and drops(objects.key_of(kind, admitted)):
+        admitted["spec"] = pod_level_gate.remove_pod_level_resources(kind, admitted)["spec"]
 
 
 # --- pods -------------------------------------------------------------------------------------------------------------
@@ -288,7 +311,7 @@ def assign_identity(kind: str, admitted: Manifest, timestamp: str) -> Manifest:
 
 def admit_all(manifests: list[Manifest], behavior: Behavior = DEFAULT_BEHAVIOR) -> list[tuple[str, Manifest]]:
     """Admit manifests in order, and return (kind, manifest) pairs. Any missing Namespace objects are added first."""
-    context = Context.of(manifests, behavior)
+    context = Context.of(manifests, behavior).for_input(manifests)
     kinds = list(map(identify_kind, manifests))
     admitted = [(kind, admit(kind, one, context)) for kind, one in zip(kinds, manifests, strict=True)]
     return build_missing_namespaces([objects.key_of(kind, one) for kind, one in admitted]) + admitted

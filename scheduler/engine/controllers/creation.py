@@ -3,6 +3,7 @@
 import hashlib
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from functools import partial
 from itertools import count
 from typing import Any, cast
 
@@ -37,6 +38,7 @@ from scheduler.engine.objects.sensitive_values import mask_copy
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.job_status import is_indexed
 from scheduler.engine.state.objects import add, create_resource_claims
+from scheduler.engine.state.pod_level_gate import drops_pod_level_resources
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.policies import Policies, check_creation
 from scheduler.engine.state.removal import remove_namesake_claim
@@ -123,14 +125,16 @@ def make_first_replica(
     """Create the first pod of a reconcile as `make_pod` does, but reuse an earlier admission with equal inputs."""
     assert state.owners is not None
     group = _find_job_group(state, workload) if owner[0] == "Job" else ""
-    context = _list_admission_objects(state), state.settings.behavior
+    template = workload.spec.template or {}
+    loses_resources = "resources" in (template.get("spec") or ()) and drops_pod_level_resources(state)
+    context = _list_admission_objects(state), state.settings.behavior, loses_resources
     inputs = workload.metadata, workload.spec, labels, get_injected(state, owner), group, context
     if (earlier := state.owners.replicas.get(owner, inputs)) is not None:
         try:
             check_dependencies(state, earlier)
         except Invalid:
             earlier = None  # so that the error names the new pod
-    admitted = make_pod(state, policies, owner, workload.spec.template or {}, name, labels, earlier)
+    admitted = make_pod(state, policies, owner, template, name, labels, earlier)
     state.owners.replicas.put(owner, inputs, admitted)
     return admitted
 
@@ -293,7 +297,8 @@ def create_until_failure(make: Callable[[PodCreation], None], wishes: Iterable[P
 
 def build_admission_context(state: SimulationState) -> Context:
     """Build the admission context from the cluster objects that admission plugins look up."""
-    return Context.from_objects(_list_admission_objects(state), state.settings.behavior)
+    drops = partial(drops_pod_level_resources, state)
+    return Context.from_objects(_list_admission_objects(state), state.settings.behavior, drops)
 
 
 def _list_admission_objects(state: SimulationState) -> list[KubernetesObject]:

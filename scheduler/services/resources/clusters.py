@@ -83,7 +83,7 @@ def cluster_create(
     given = manifests if prepared and isinstance(manifests, Collection) else list(manifests)
     is_empty = not given if is_empty is None else is_empty
     staging = Staging(*create_simulation(name, is_empty=is_empty, **beginning), actor)
-    _add_all(staging, Admission(staging.simulation, prepared), given, on_invalid, report_progress)
+    _add_all(staging, Admission(staging.simulation, prepared, given), given, on_invalid, report_progress)
     if scenario is not None:
         steps = plan_steps(scenario, staging.simulation, stored=lambda key: None)
         staging.load_scenario(LoadScenario(scenario.name, steps))
