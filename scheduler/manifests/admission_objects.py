@@ -10,7 +10,7 @@ from scheduler.engine.admission.mutations import WRITES_ANNOTATION, list_written
 from scheduler.engine.objects import get_kind, kind_of
 from scheduler.engine.objects.admission_policies import EXPIRY_ANNOTATION
 from scheduler.engine.objects.base import Manifest, get_nested, read_field
-from scheduler.manifests.custom_resources import Selection, select_fields
+from scheduler.engine.operators.reduction import Selection, select_fields
 
 _KEPT_ANNOTATIONS = ("helm.sh/", "meta.helm.sh/", EXPIRY_ANNOTATION, WRITES_ANNOTATION)
 _EXPRESSION: Selection = dict.fromkeys(("name", "expression", "message"))

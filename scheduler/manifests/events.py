@@ -8,15 +8,14 @@ from scheduler.analysis.causes.reasons import EVENT_REASONS
 from scheduler.engine.clock import parse_time
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.events import InvolvedObject
-from scheduler.engine.objects.messages import remove_quoted_values
+from scheduler.engine.objects.kinds import is_custom_resource
+from scheduler.engine.objects.messages import clean_event_message
 from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.values.syntax import check_dns_label
-from scheduler.manifests.custom_resources import is_custom_resource
 
 API_VERSIONS = ("", "v1", "events.k8s.io/v1")
 MAX_MESSAGE = 2048
 _REASON = compile_lazily(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
-_QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")
 _ABOUT_GROUPS = ("ScaledUpGroup", "FailedToScaleUpGroup", "ScaleUpTimedOut", "ScaleUpFailed")  # all on one ConfigMap
 _NODE_CHANGES = (
     "NodeNotReady", "NodeSchedulable", "NodeHasDiskPressure", "NodeHasInsufficientMemory", "NodeHasInsufficientPID",
@@ -27,11 +26,6 @@ _SCALE_DOWNS = {
     "SuccessfulDelete": compile_lazily(r"Deleted pod: |[Dd]elete Pod "),
 }
 _GROUP = compile_lazily(r"\bgroup (\S+?):?(?:\s|$)")
-_PROBE = compile_lazily(r"(?:Startup|Liveness|Readiness) probe \w+")
-_PROBE_ERROR = compile_lazily(
-    r"HTTP probe failed with statuscode: \d+|dial tcp [\w.:\[\]]+: (?:connect: connection refused|i/o timeout)|"
-    r"context deadline exceeded|timed out|connection reset by peer|HTTP response to HTTPS client|no route to host"
-)
 
 
 def normalize_event(event: Any) -> dict[str, Any] | None:
@@ -52,7 +46,7 @@ def normalize_event(event: Any) -> dict[str, Any] | None:
     source = event.get("reportingComponent") or event.get("reportingController")
     legacy_source = read_field(event.get("source") or event.get("deprecatedSource"), dict, {})
     source = read_field(source or legacy_source.get("component"), str, "")
-    message = _remove_commands(message) if reason in _QUOTES_COMMAND else remove_quoted_values(message)
+    message = clean_event_message(reason, message)
     identity = (about.kind, about.name, about.uid or "", source, *_find_topic(reason, message))
     digest = hashlib.sha256(ascii(identity).encode()).hexdigest()[:16]
     series = read_field(event.get("series"), dict, {}).get("lastObservedTime")
@@ -77,12 +71,6 @@ def _explains_placement(kind: str, reason: str, message: str) -> bool:
     if kind == "Node":
         return reason in _NODE_CHANGES
     return kind not in ("Job", "DaemonSet") and reason in _SCALE_DOWNS and bool(_SCALE_DOWNS[reason].search(message))
-
-
-def _remove_commands(message: str) -> str:
-    """Reduce the message of a failed probe or hook, which can quote its command, address and output."""
-    probe, error = _PROBE.match(message), _PROBE_ERROR.search(message)
-    return (probe[0] if probe else "A lifecycle hook failed") + (f": {error[0]}" if error else "")
 
 
 def _find_topic(reason: str, message: str) -> tuple[str, ...]:

@@ -20,6 +20,7 @@ from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, get_ki
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.karpenter import CATALOG_KIND
+from scheduler.engine.objects.kinds import is_custom_resource
 from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE
 from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.patterns import compile_lazily
@@ -43,7 +44,7 @@ from scheduler.manifests.check import (
 from scheduler.manifests.cluster_info import blank_dump_text
 from scheduler.manifests.configuration import find_configurations, list_unread_settings
 from scheduler.manifests.csv_tables import find_table
-from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, is_storable, reduce_custom_resource
+from scheduler.manifests.custom_resources import is_reduced, is_storable, reduce_custom_resource
 from scheduler.manifests.describe import (
     OMISSIONS,
     UNSCHEDULED,

@@ -9,13 +9,13 @@ from scheduler.analysis.caveats.records import format_title
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import CLUSTER_SCOPED, ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.kinds import get_kind, identify_manifest
+from scheduler.engine.objects.kinds import get_kind, identify_manifest, is_custom_resource
 from scheduler.engine.objects.patch import strip_identity
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.engine.validation.creation import check_template, validate_new_object
 from scheduler.manifests import kinds
 from scheduler.manifests.check import explain_type_errors, format_validation_error, validate_manifest
-from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, reduce_custom_resource
+from scheduler.manifests.custom_resources import is_reduced, reduce_custom_resource
 from scheduler.manifests.encoding import print_warning
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item

@@ -130,7 +130,8 @@ def _restore_mapping(edited: dict[str, Any], masked: Any, stored: Any, path: str
 def _match_items(edited: list[Any], original: list[Any]) -> dict[int, int]:
     """Map positions in `edited` to positions in `original`: by name, or by position if a single item was renamed.
 
-    Items that share a name are matched in order, and only while their number is unchanged.
+    Items that share a name, or have none, are matched in order, and only while their number is unchanged. One that now
+    equals another stored item may have been moved or edited, and so has no match.
     """
     new, old = _group_positions(edited), _group_positions(original)
     matches: dict[int, int] = {}
@@ -140,7 +141,9 @@ def _match_items(edited: list[Any], original: list[Any]) -> dict[int, int]:
     unmatched = set(range(len(edited))) - set(matches)
     if len(unmatched) == 1 and unmatched == set(range(len(original))) - set(matches.values()):
         matches.update((index, index) for index in unmatched)
-    return matches
+    return {
+        index: old for index, old in matches.items() if edited[index] == original[old] or edited[index] not in original
+    }
 
 
 def _group_positions(items: list[Any]) -> dict[str, list[int]]:

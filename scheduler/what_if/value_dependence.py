@@ -46,7 +46,7 @@ def has_reading_rules(state: Simulation, manifests: Iterable[Manifest] = ()) -> 
     """Return whether a policy or webhook of the cluster, or among `manifests`, might read a sensitive value."""
     stored = [rule for kind in _RULE_KINDS for rule in state.objects(kind)]
     submitted = [manifest for manifest in manifests if get_kind(manifest["kind"]).is_for_admission]
-    return may_read_values([stored, submitted])
+    return any(map(may_read_values, (*stored, *submitted)))
 
 
 def _list_manifests(question: Question) -> list[Manifest]:

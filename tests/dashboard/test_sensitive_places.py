@@ -15,6 +15,7 @@ from django.db import connection
 
 from dashboard.learn.lesson import load_library, read_lesson_text
 from scheduler import services
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
@@ -25,7 +26,7 @@ from scheduler.services.loading.imports import cluster_import
 from scheduler.services.loading.uploads import share_upload, store_upload
 from tests.dashboard import routes
 from tests.dashboard.imports.import_page import BAD, a_file, home, post, sent
-from tests.dashboard.kube.client import KubeClient
+from tests.dashboard.kube.client import KubeClient, build_definition
 from tests.dashboard.twin_clusters import ask, connect
 from tests.scheduler.admin.admin_page import page, read_body
 from tests.scheduler.builders import a_node
@@ -103,9 +104,29 @@ def build_objects():
     ]
 
 
+DATABASE = build(
+    "example.com/v1",
+    "Database",
+    "orders",
+    spec={
+        "replicas": 2,
+        "auth": {"word": "mark-custom-spec"},
+        "users": [{"name": "app", "keys": ["mark-custom-list"]}],
+    },
+    status={"dsn": "mark-custom-status"},
+    licence="mark-custom-top",
+)
+WEBHOOK = {
+    "name": "check.example.com",
+    "clientConfig": {"url": "https://example.com/mark-webhook"},
+    "sideEffects": "None",
+    "admissionReviewVersions": ["v1"],
+}
 DATA = [
     build("v1", "Secret", "keys", stringData={"key": "mark-secret"}),
     build("v1", "ConfigMap", "options", data={"key": "mark-config"}),
+    DATABASE,
+    build("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "hooks", webhooks=[WEBHOOK]),
 ]
 
 
@@ -151,7 +172,8 @@ def read_everything(client, target):
     kube = KubeClient(client.user, Cluster.objects.get())
     core = (f"api/v1/{name}" for name in ("pods", "nodes", "secrets", "configmaps", "persistentvolumes", "events"))
     workload_kinds = ("deployments", "replicasets", "statefulsets", "controllerrevisions")
-    for path in (*core, *(f"apis/apps/v1/{name}" for name in workload_kinds), "apis/storage.k8s.io/v1/storageclasses"):
+    others = ("apis/storage.k8s.io/v1/storageclasses", "apis/example.com/v1/databases")
+    for path in (*core, *(f"apis/apps/v1/{name}" for name in workload_kinds), *others):
         yield path, json.dumps(kube.get(path))
 
 
@@ -160,7 +182,8 @@ def test_no_page_frame_download_or_api_answer_has_a_marker(monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 0.05)
     administrator, operator = connect("administrator", "admin"), connect("operator", "operator")
     cluster = import_objects()
-    services.objects_apply(cluster.pk, DATA)
+    services.objects_apply(cluster.pk, [build_definition("Database"), *DATA])
+    services.objects_apply(cluster.pk, [merge_patch(DATABASE, {"spec": {"auth": {"again": "mark-custom-spec"}}})])
     finish_run(cluster)
     services.nodes_drain(cluster.pk, ["sick"])
     stored = json.dumps(list(cluster_objects(cluster)))

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from scheduler.engine.notices import CustomCoverage
+from scheduler.engine.objects.kinds import is_custom_resource
 from scheduler.manifests import custom_resources
-from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.events import normalize_event
 from scheduler.manifests.live import custom_lists
 from scheduler.manifests.live.custom_selection import WELL_KNOWN

@@ -132,7 +132,7 @@ def test_an_unknown_object_that_cannot_be_kept_is_skipped_without_an_error(other
 def test_a_kinds_own_sensitive_fields_are_masked_and_dropped(kind, field):
     manifest = {"apiVersion": kind.api_version, "kind": kind.name, "metadata": {"name": "a"}, "spec": {field: CANARY}}
     assert has_sensitive_values(manifest)
-    assert not has_sensitive_values(manifest | {"kind": "Other"})
+    assert not has_sensitive_values(manifest | {"apiVersion": "v1", "kind": "Service"})
     assert mask_values(manifest)["spec"] == {field: "<masked>"}
     assert restore_values(mask_values(manifest), manifest) == manifest
     assert remove_values(manifest)["spec"] == {}

@@ -7,10 +7,19 @@ import pytest
 from django.core.management import call_command
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
+from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values, needs_masking
+from scheduler.manifests.custom_resources import reduce_custom_resource
 from scheduler.manifests.sensitive import is_masked, mask_values, remove_values, restore_values
 from scheduler.models import Event, Pod
 from tests.sensitive import CANARY, build_objects, build_pod
+from tests.what_if import custom_resources as custom
+
+ADMISSION = "admissionregistration.k8s.io/v1"
+
+
+def build_custom(kind="Database", version="example.com/v1", **fields):
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": "a"}, **fields}
 
 
 @pytest.mark.parametrize(
@@ -25,6 +34,17 @@ from tests.sensitive import CANARY, build_objects, build_pod
         {"spec": {"env": {"A": CANARY, "B": {"value": CANARY}, "web": [{"name": "C", "value": CANARY}]}}},
         {"annotations": {"copy": json.dumps({"extraEnvVars": {"A": CANARY}})}},
         {"kind": "ConfigMap.example.com", "metadata": {"name": "a"}, "data": {"key": CANARY}},
+        build_custom(
+            spec={"auth": {"word": CANARY}, "hosts": [CANARY], "args": [CANARY], "mixed": [CANARY, {"a": CANARY}]}
+        ),
+        build_custom(
+            spec={"copy": json.dumps({"args": ["a"], "word": CANARY})}, status={"dsn": f"https://a:b@{CANARY}"}
+        ),
+        build_custom("Role", word=CANARY),
+        build_custom("Deployment", "example/v1", spec={"word": CANARY}),
+        build_custom("Other", "karpenter.sh/v1", spec={"word": CANARY}),
+        {"kind": "Database", "metadata": {"name": "a patch"}, "spec": {"word": CANARY}},
+        build_custom("MutatingWebhookConfiguration", ADMISSION, webhooks=[{"clientConfig": {"url": CANARY}}]),
         {"$setElementOrder/args": [CANARY]},
         {"annotations": {"copy": json.dumps({"inner": json.dumps(build_pod())})}},
         {"annotations": {"truncated": json.dumps(build_pod())[:-5]}},
@@ -87,6 +107,44 @@ def test_a_placeholder_without_a_counterpart_is_refused(edit):
     edit(masked["spec"]["containers"])
     with pytest.raises(Invalid, match="cannot be matched"):
         restore_values(masked, build_pod())
+
+
+def test_an_unnamed_item_that_may_have_moved_is_refused():
+    stored = build_custom(spec={"groups": [{"replicas": count, "word": f"{CANARY}{count}"} for count in (1, 2)]})
+    masked = mask_values(stored)
+    masked["spec"]["groups"].reverse()
+    with pytest.raises(Invalid, match="cannot be matched"):
+        restore_values(masked, stored)
+
+
+@pytest.mark.parametrize(
+    "manifest",
+    [
+        custom.rollout(1, {"canary": {"maxSurge": 1}}),
+        custom.resource("postgresql.cnpg.io/v1", "Cluster", instances=3, resources=custom.requests(1)),
+        build_custom(spec={"workers": [{"size": "large"}, {"replicas": 2, "template": custom.template(1)}]}),
+    ],
+)
+def test_masking_hides_what_an_import_drops_and_nothing_that_it_keeps(manifest):
+    manifest = merge_patch(manifest, {"spec": {"auth": {"word": CANARY}}})
+    reduced, masked = reduce_custom_resource(manifest), mask_values(manifest)
+    assert not has_sensitive_values(reduced)
+    assert masked["spec"]["auth"] == {"word": MASK}
+    assert reduce_custom_resource(masked)["spec"] == reduced["spec"]
+
+
+@pytest.mark.parametrize(
+    ("reason", "field", "text", "shown"),
+    [
+        ("Unhealthy", "message", f"Readiness probe failed: {CANARY}", "Readiness probe failed"),
+        ("Failed", "note", f'cannot run {{"args":["{CANARY}"]}}', "cannot run {...}"),
+    ],
+)
+def test_an_event_shows_only_what_an_import_keeps_of_its_message(reason, field, text, shown):
+    event = build_custom("Event", "v1", reason=reason, **{field: text})
+    assert needs_masking(event)
+    assert mask_values(event) == event | {field: shown}
+    assert restore_values(mask_values(event), event) == event
 
 
 @pytest.fixture

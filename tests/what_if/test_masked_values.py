@@ -316,3 +316,12 @@ def test_controllers_replace_no_pod_because_of_a_placeholder(template):
 )
 def test_an_expression_is_harmless_only_if_its_text_shows_that(expression, may_read):
     assert may_read_values({"validations": [{"expression": expression}]}) == may_read
+
+
+@pytest.mark.parametrize(
+    ("group", "field", "may_read"),
+    [("example.com", "spec", True), ("example.com", "metadata", False), ("apps", "spec", False)],
+)
+def test_a_rule_may_read_any_field_of_a_custom_resource(group, field, may_read):
+    rule = {"resourceRules": [{"apiGroups": [group]}], "validations": [{"expression": f"object.{field}.name == 'a'"}]}
+    assert may_read_values(rule) == may_read

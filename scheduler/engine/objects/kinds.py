@@ -62,6 +62,7 @@ from scheduler.engine.objects.workloads import (
     StatefulSet,
     UnitedDeployment,
 )
+from scheduler.engine.patterns import compile_lazily
 
 SPEC_DIGESTS_ANNOTATION = "podium.dev/spec-digests"
 """Has keyed digests of the spec that a reduced custom resource had, by which a release is known to change nothing."""
@@ -253,6 +254,14 @@ GROUPS: dict[str, tuple[str, ...]] = {kind.name: (kind.group, *kind.old_groups) 
 """The API groups of each stored kind: the current one, then those of old Kubernetes versions."""
 
 _RENAMED = {(kind.group, kind.api_name): kind.name for kind in TABLE if kind.api_name}
+_KNOWN_GROUPS = frozenset(group for groups in GROUPS.values() for group in groups)
+_API_NAMES = frozenset(name for _, name in _RENAMED)
+_BUILT_IN = compile_lazily(
+    r"(admission|admissionregistration|apidiscovery|apiextensions|apiregistration|audit|auditregistration|authorization|"
+    r"certificates|coordination|discovery|events|imagepolicy|kubeadm|meta|networking|node|rbac\.authorization|resource|"
+    r"scheduling|settings|storage|storagemigration|(.+\.)?(apiserver|authentication|config|metrics))\.k8s\.io"
+)
+"""Kubernetes' own groups under k8s.io. Others there, such as autoscaling.k8s.io, come from add-ons."""
 
 
 def get_kind(name: str) -> Kind:
@@ -263,6 +272,30 @@ def get_kind(name: str) -> Kind:
 def is_custom_kind(name: str) -> bool:
     """Return whether a stored kind is neither in the table nor one of the built-in kinds that do nothing."""
     return name not in _BY_NAME and name not in INERT_KINDS
+
+
+def is_custom_resource(api_version: str) -> bool:
+    """Return whether the API group is one that a CustomResourceDefinition, rather than Kubernetes, provides."""
+    group = api_version.rpartition("/")[0]
+    return "." in group and not _BUILT_IN.fullmatch(group)
+
+
+def is_unknown_resource(manifest: Manifest) -> bool:
+    """Return whether an object is a custom resource that is not in the table. A patch may lack its `apiVersion`."""
+    version, kind = str(manifest.get("apiVersion") or ""), str(manifest["kind"])
+    if kind.endswith("List") and "items" in manifest:
+        return False
+    if not version:
+        return is_custom_kind(kind) and kind not in _API_NAMES
+    group = version.rpartition("/")[0]
+    return is_unknown_group(group) or (
+        is_custom_resource(version) and group != "podium.dev" and kind_of(version, kind) not in _BY_NAME
+    )
+
+
+def is_unknown_group(group: str) -> bool:
+    """Return whether an API group is neither Kubernetes' own nor that of a kind in the table."""
+    return group not in _KNOWN_GROUPS and not _BUILT_IN.fullmatch(group)
 
 
 def select_kinds(condition: Callable[[Kind], object]) -> tuple[str, ...]:

@@ -10,6 +10,12 @@ _QUOTED_ARGUMENTS = (
     (compile_lazily(r'(exec: \\*"[\w./-]*)[^\w./"\\-].*?(\\*": (?:executable|stat|permission|is a))'), r"\1 ...\2"),
     (compile_lazily(r'(": stat [\w./-]*)[^\w./:-].*(: no such file)'), r"\1 ...\2"),
 )
+_QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")
+_PROBE = compile_lazily(r"(?:Startup|Liveness|Readiness) probe \w+")
+_PROBE_ERROR = compile_lazily(
+    r"HTTP probe failed with statuscode: \d+|dial tcp [\w.:\[\]]+: (?:connect: connection refused|i/o timeout)|"
+    r"context deadline exceeded|timed out|connection reset by peer|HTTP response to HTTPS client|no route to host"
+)
 
 
 def remove_quoted_values(message: str) -> str:
@@ -30,3 +36,14 @@ def clean_status_text(parent: str, field: str, text: str) -> str:
     if field != "message":
         return remove_credentials(text)
     return remove_quoted_values(extract_signature(text) if parent == "terminated" else text)
+
+
+def clean_event_message(reason: str, message: str) -> str:
+    """Return what is safe of an Event's message."""
+    return _remove_commands(message) if reason in _QUOTES_COMMAND else remove_quoted_values(message)
+
+
+def _remove_commands(message: str) -> str:
+    """Reduce the message of a failed probe or hook, which can quote its command, address and output."""
+    probe, error = _PROBE.match(message), _PROBE_ERROR.search(message)
+    return (probe[0] if probe else "A lifecycle hook failed") + (f": {error[0]}" if error else "")

@@ -4,7 +4,8 @@ Masking, redaction, the excerpts of errors and the hashes of templates all follo
 
 Values are recognized by the keys around them, not by a path from the root. One rule therefore covers pods, workload
 templates, patches, event payloads and cases, as well as JSON copies of them in annotations and revisions. The table
-of kinds adds the fields that are sensitive in one kind only.
+of kinds adds the fields that are sensitive in one kind only. In a custom resource that Podium does not know, so is
+every field that an import drops.
 """
 
 import re
@@ -18,8 +19,16 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, REDACTED_VALUE, Digests, read_digests
 from scheduler.engine.objects.field_sets import LAST_APPLIED
-from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, TABLE, api_kind, get_kind
-from scheduler.engine.objects.messages import clean_status_text
+from scheduler.engine.objects.kinds import (
+    SPEC_DIGESTS_ANNOTATION,
+    TABLE,
+    api_kind,
+    get_kind,
+    is_unknown_group,
+    is_unknown_resource,
+)
+from scheduler.engine.objects.messages import clean_event_message, clean_status_text
+from scheduler.engine.operators.reduction import find_dropped_values
 from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.public_annotations import match_public_annotations
 
@@ -36,14 +45,17 @@ FREE_TEXT_FIELDS = {
     "csi": ("volumeAttributes",),
     "flexVolume": ("options",),
     "gitRepo": ("repository",),
+    "clientConfig": ("url",),
     "StorageClass": ("parameters", "mountOptions"),
     "spec": ("mountOptions",),
 }
 """By the name of the field, or the kind, that holds them. Each is a text, or a list or map of texts."""
 _DELETED_KEYS = (*_COMMAND_LINES, *_NAMED_VALUES, *(key for kind in TABLE for key in kind.sensitive))
 _REPLACED_KEYS = ("annotations", "httpGet", "grpc", "volumeAttributes", "flexVolume", "gitRepo", "parameters")
-SENSITIVE_KEYS = (*_DELETED_KEYS, *_REPLACED_KEYS, "mountOptions")
-"""Every sensitive value stands below one of these, or in a variable, a status, a ConfigMap or a Secret."""
+SENSITIVE_KEYS = (*_DELETED_KEYS, *_REPLACED_KEYS, "mountOptions", "clientConfig")
+"""Every sensitive value stands below one of these, or in a variable, a status, an Event, a ConfigMap, a Secret or an
+unknown custom resource.
+"""
 _ENV_ENDING = "nv(?:s|Vars|Variables|ironmentVariables)?"
 ENV_FIELD = re.compile(rf"(?:e|[a-z][A-Za-z0-9]*E){_ENV_ENDING}")
 """The names that custom resources give to environment variables, such as `extraEnv` and `envVars`."""
@@ -52,13 +64,18 @@ _DATA_KIND = rf'"(?:{"|".join(_DATA_KINDS)})(?:\.[a-z0-9.-]+)?'  # a custom kind
 _OTHER_KEYS = rf"last-applied-configuration|e{_ENV_ENDING}|E{_ENV_ENDING}|{_DATA_KIND}"
 _DELETED_IN_JSON = compile_lazily(rf'(?:{"|".join(_DELETED_KEYS)}|{_OTHER_KEYS})\\*"')
 _KEY_IN_JSON = compile_lazily(rf'(?:{"|".join(SENSITIVE_KEYS)}|{_OTHER_KEYS})\\*"')
-_TRACE_IN_JSON = compile_lazily(rf'(?:{"|".join(SENSITIVE_KEYS)}|{_OTHER_KEYS}|message)\\*"|://|@tcp\(')
+_CUSTOM_TYPE = rf'"apiVersion":"(?!apps/|batch/)[^"/]*/|"kind":"(?!(?:{"|".join(kind.name for kind in TABLE)})")'
+_TRACE_IN_JSON = compile_lazily(
+    rf'(?:{"|".join(SENSITIVE_KEYS)}|{_OTHER_KEYS}|message|note)\\*"|://|@tcp\(|{_CUSTOM_TYPE}'
+)
 _TRACE_IN_TEXT = compile_lazily(
     rf"(?i)\b(?:{'|'.join((*SENSITIVE_KEYS, *_DATA_KINDS, *_DATA_FIELDS))}|message|environment"
     rf"|liveness|readiness|startup|users|extenders)\b|e{_ENV_ENDING}\b|passw|token|private key"
 )
 """It also has the words of `kubectl describe`, a kubeconfig, a scheduler configuration and a file of credentials."""
+_GROUP_IN_TEXT = compile_lazily(r"""apiVersion["']?:\s*["']?([\w.-]+)/""")
 _EMPTY: tuple[Any, ...] = (None, "", [], {})
+_BLANK = ("", REDACTED_VALUE, MASK, [MASK])
 _HARMLESS = (None, "", "/", REDACTED_VALUE, MASK)  # "/" is the default path of a probe
 
 
@@ -101,7 +118,8 @@ def may_have_values(data: Any) -> bool:
 
 def may_quote_values(text: str) -> bool:
     """Return whether a file, or a part of one, could contain a sensitive value. It need not be valid YAML."""
-    return _TRACE_IN_TEXT.search(text) is not None or remove_credentials(text) != text
+    has_trace = _TRACE_IN_TEXT.search(text) is not None or remove_credentials(text) != text
+    return has_trace or any(map(is_unknown_group, _GROUP_IN_TEXT.findall(text)))
 
 
 def needs_masking(data: Any) -> bool:
@@ -168,11 +186,16 @@ def _find_below(
         return
     free_text, skipped = FREE_TEXT_FIELDS.get(parent, ()), []
     if "kind" in data and isinstance(data.get("metadata"), dict):
+        if data is not owner and is_unknown_resource(data):
+            yield from _add_dropped_values(data, _find_below(parent, data, data, public, in_status))
+            return
         owner, kind = data, api_kind(str(data["kind"]))
         free_text = FREE_TEXT_FIELDS.get(kind, ())
         if isinstance(spec := data.get("spec"), dict):
             fields = get_kind(kind).sensitive
             yield from (_Location(spec, field, owner) for field in fields if _is_literal(spec.get(field)))
+        if kind == "Event":
+            yield from _find_in_event(data)
         if kind in _DATA_KINDS:
             skipped = [field for field in _DATA_FIELDS if field in data]
             for values in (data[field] for field in skipped if isinstance(data[field], dict)):
@@ -203,6 +226,26 @@ def _find_below(
             yield from _find_below(field, value, owner, None, in_status=True)
         else:
             yield from _find_below(field, value, owner, None if key == "openAPIV3Schema" else public, in_status)
+
+
+def _add_dropped_values(resource: Manifest, found: Iterator[_Location]) -> Iterator[_Location]:
+    """Yield what the other rules have `found` in a custom resource, and whatever else an import drops from it."""
+    dropped = {(id(holder), key): holder for holder, key in find_dropped_values(resource) if holder[key] not in _BLANK}
+    dropped_lists = {id(holder[key]) for (_, key), holder in dropped.items() if isinstance(holder[key], list)}
+    for location in found:
+        place = id(location.holder), location.key
+        is_partial = location.embedded is not None or location.is_in_status
+        if place[0] not in dropped_lists and not (is_partial and place in dropped):
+            dropped.pop(place, None)
+            yield location
+    yield from (_Location(holder, key, resource, remainder=REDACTED_VALUE) for (_, key), holder in dropped.items())
+
+
+def _find_in_event(event: Manifest) -> Iterator[_Location]:
+    for field in ("message", "note"):
+        text = event.get(field)
+        if isinstance(text, str) and (safe := clean_event_message(str(event.get("reason")), text)) != text:
+            yield _Location(event, field, event, remainder=safe)
 
 
 def _find_texts(holder: Any, key: str | int, owner: dict[str, Any] | None) -> Iterator[_Location]:

@@ -9,8 +9,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.engine.errors import Refused
-from scheduler.engine.objects.kinds import LISTED_KINDS
-from scheduler.manifests.custom_resources import is_custom_resource
+from scheduler.engine.objects.kinds import LISTED_KINDS, is_custom_resource
 from scheduler.manifests.kinds import is_never_stored
 
 if TYPE_CHECKING:

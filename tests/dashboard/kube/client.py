@@ -11,6 +11,7 @@ PODS = "api/v1/namespaces/default/pods"
 CONFIG_MAPS = "api/v1/namespaces/default/configmaps"
 DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
 EVENTS, NEWER_EVENTS = "api/v1/namespaces/default/events", "apis/events.k8s.io/v1/namespaces/default/events"
+SCHEMA = {"openAPIV3Schema": {"type": "object"}}
 TABLE = {"accept": "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"}
 
 
@@ -79,4 +80,15 @@ def build_deployment(name, replicas=2, **container):
         "kind": "Deployment",
         "metadata": {"name": name},
         "spec": {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template},
+    }
+
+
+def build_definition(kind="Backup", group="example.com", scope="Namespaced", versions=("v1",), **names):
+    names = {"kind": kind, "plural": f"{kind.lower()}s"} | names
+    served = [{"name": name, "served": True, "storage": name == versions[0], "schema": SCHEMA} for name in versions]
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": f"{names['plural']}.{group}"},
+        "spec": {"group": group, "scope": scope, "names": names, "versions": served},
     }

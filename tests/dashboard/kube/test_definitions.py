@@ -7,6 +7,7 @@ from django.core.management import call_command
 
 from scheduler import store
 from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.state import definitions
 from scheduler.engine.validation.definitions import validate_definition
 from scheduler.models import KubeObject
@@ -14,7 +15,15 @@ from scheduler.models.edit import Edit
 from scheduler.services.edits.undo import undo, undo_to
 from scheduler.services.loading.branch import cluster_branch
 from scheduler.services.resources.objects import objects_delete
-from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, require_success
+from tests.dashboard.kube.client import (
+    CONFIG_MAPS,
+    DEPLOYMENTS,
+    PODS,
+    KubeClient,
+    build_definition,
+    build_deployment,
+    require_success,
+)
 from tests.dashboard.kube.watches import Watch, run_watching, summarize, switch_controllers
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import store_unchecked
@@ -22,18 +31,6 @@ from tests.sensitive import CANARY
 
 DEFINITIONS = "apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 BACKUPS, DEFINED = "apis/example.com/v1/namespaces/default/backups", f"{DEFINITIONS}/backups.example.com"
-SCHEMA = {"openAPIV3Schema": {"type": "object"}}
-
-
-def build_definition(kind="Backup", group="example.com", scope="Namespaced", versions=("v1",), **names):
-    names = {"kind": kind, "plural": f"{kind.lower()}s"} | names
-    served = [{"name": name, "served": True, "storage": name == versions[0], "schema": SCHEMA} for name in versions]
-    return {
-        "apiVersion": "apiextensions.k8s.io/v1",
-        "kind": "CustomResourceDefinition",
-        "metadata": {"name": f"{names['plural']}.{group}"},
-        "spec": {"group": group, "scope": scope, "names": names, "versions": served},
-    }
 
 
 def build(name, **spec):
@@ -347,3 +344,23 @@ def test_a_definition_does_not_make_the_built_in_kind_of_the_same_name_inert(kub
     kube.create(DEPLOYMENTS, build_deployment("built-in"))
     edits = Edit.objects.filter(first_seq__gt=start).order_by("first_seq")
     assert [edit.is_inert for edit in edits] == [True, False]
+
+
+def test_a_masked_write_keeps_the_values_of_a_custom_resource(kube):
+    kube.create(DEFINITIONS, build_definition())
+    spec = {"replicas": 1, "pin": 4711, "targets": [{"url": f"{CANARY}-a"}, {"url": f"{CANARY}-b"}], "keys": [CANARY]}
+    kube.create(BACKUPS, build("daily", **spec))
+    masked, path = KubeClient(create_user("otto", "operator"), kube.cluster), f"{BACKUPS}/daily"
+    seen = masked.get(path)
+    assert seen["spec"] == {"replicas": 1, "pin": MASK, "targets": [{"url": MASK}] * 2, "keys": [MASK]}
+    answers = [require_success(masked.send("PUT", path, merge_patch(seen, {"spec": {"replicas": 2}})))]
+    applied = {"apiVersion": "example.com/v1", "kind": "Backup", **build("daily", **seen["spec"] | {"replicas": 3})}
+    answers.append(
+        require_success(
+            masked.send("PATCH", f"{path}?fieldManager=otto&force=true", applied, "application/apply-patch+yaml")
+        )
+    )
+    assert CANARY not in str(answers)
+    assert masked.patch(path, {"spec": {"targets": [{"url": MASK}]}}, "merge").status_code == 422
+    assert masked.send("POST", BACKUPS, build("copy", **seen["spec"])).status_code == 422
+    assert kube.get(path)["spec"] == spec | {"replicas": 3}

@@ -17,10 +17,10 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, get_kind, kind_of, merge_patch, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields, list_fields
+from scheduler.engine.objects.kinds import is_custom_resource
 from scheduler.engine.objects.patch import build_merge_patch, strip_identity
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.fields import unknown_fields
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.live.api import Waiting, Write, connected
