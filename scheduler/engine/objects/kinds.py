@@ -286,7 +286,7 @@ def is_unknown_resource(manifest: Manifest) -> bool:
     if kind.endswith("List") and "items" in manifest:
         return False
     if not version:
-        return is_custom_kind(kind) and kind not in _API_NAMES
+        return is_custom_kind(kind) and kind not in _API_NAMES and kind != "Scenario"  # which is Podium's own
     group = version.rpartition("/")[0]
     return is_unknown_group(group) or (
         is_custom_resource(version) and group != "podium.dev" and kind_of(version, kind) not in _BY_NAME
