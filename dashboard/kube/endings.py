@@ -7,22 +7,20 @@ from dashboard.kube.containers import list_arguments
 from dashboard.kube.derived_endings import add_derived
 from scheduler.engine.clock import duration_us
 from scheduler.engine.controllers.initialization import runs_at_creation
-from scheduler.engine.controllers.jobs import JOB_CONTROLLER
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest, dig
 from scheduler.engine.objects.hooks import HELM_HOOK
+from scheduler.engine.state.job_status import JOB_CONTROLLER
 from scheduler.engine.values.endings import DURATION_ANNOTATION, EXIT_CODE_ANNOTATION, read_exit_code, select_ending
 from scheduler.manifests.commands import Outcome, foresee_outcome
 
 _DEFAULT_SECONDS = 5
-_KILLED = 137  # the exit code after SIGKILL
 _LONGEST_SECONDS = 10**9  # over 30 years, so that it stands for ever
 _KEEPS_RUNNING = (
     "Podium runs no containers, so this pod keeps running, whatever its command would do. "
     f"To make it end, give it the annotation {DURATION_ANNOTATION}, such as 30s"
 )
-_IGNORES_DEADLINE = "Podium ignores the activeDeadlineSeconds of a pod whose annotations state how it ends"
 _POD_PATHS = {"Pod": "", "Job": "spec.template.", "CronJob": "spec.jobTemplate.spec.template."}
 _HOLDERS = {"Pod": [""], "Job": ["", "spec.template."], "CronJob": ["", "spec.jobTemplate.", _POD_PATHS["CronJob"]]}
 """The paths of what can have the annotations. A later one overrides an earlier one."""
@@ -39,17 +37,15 @@ def add_ending(kind: str, manifest: Manifest) -> tuple[Manifest, list[str]]:
     outcome, deadline = _foresee_pod(spec), dig(spec, "activeDeadlineSeconds", 0)
     can_end, is_awaited = kind != "Pod" or _can_end(manifest), kind != "Pod" or _is_hook(manifest)
     ends = can_end and (is_awaited or stated or outcome.exit_code or (outcome.is_certain and outcome.seconds < inf))
-    if 0 < deadline < _LONGEST_SECONDS and not stated and (not ends or deadline < outcome.seconds):
-        outcome = Outcome(deadline, _KILLED, outcome.is_certain)
-    elif not ends:
+    if not ends:
         has_command = any(map(list_arguments, dig(spec, "containers", [])))
-        return manifest, [_KEEPS_RUNNING] if can_end and has_command and outcome.seconds < inf else []
-    warnings = [_IGNORES_DEADLINE] if deadline and stated else []
+        return manifest, [_KEEPS_RUNNING] if can_end and has_command and outcome.seconds < inf and not deadline else []
     added = {name: text for name, text in _format_ending(outcome).items() if name not in stated}
-    if DURATION_ANNOTATION in added and (is_awaited or not outcome.is_certain or not outcome.seconds):
-        warnings.append(_describe_ending(kind, added | stated, is_assumed=not outcome.is_certain))
+    is_doubtful = is_awaited or not outcome.is_certain or not outcome.seconds
+    warns = DURATION_ANNOTATION in added and is_doubtful and not 0 < deadline < outcome.seconds
+    warnings = [_describe_ending(kind, added | stated, is_assumed=not outcome.is_certain)] if warns else []
     manifest = add_derived(manifest, added)
-    return manifest, [*warnings, *_list_differences(kind, manifest, added | stated)]
+    return manifest, [*warnings, *_list_differences(kind, manifest)]
 
 
 def keep_ending(kind: str, stored: Manifest, updated: Manifest) -> Manifest:
@@ -125,11 +121,8 @@ def _describe_ending(kind: str, ending: dict[str, str], *, is_assumed: bool) -> 
     )
 
 
-def _list_differences(kind: str, manifest: Manifest, ending: dict[str, str]) -> Iterator[str]:
-    pod_spec = dig(manifest, f"{_POD_PATHS[kind]}spec", {})
+def _list_differences(kind: str, manifest: Manifest) -> Iterator[str]:
     job_spec = dig(manifest, "spec.jobTemplate.spec" if kind == "CronJob" else "spec", {})
-    if read_exit_code(ending) and dig(pod_spec, "restartPolicy") == "OnFailure":
-        yield "Podium restarts no containers: with restartPolicy OnFailure, a pod fails as it does with Never"
     if kind == "Job" and "ttlSecondsAfterFinished" in job_spec and _is_hook(manifest):
         yield "Podium ignores the ttlSecondsAfterFinished of a Helm hook: the Job stays until Helm or you delete it"
     if dig(job_spec, "managedBy", JOB_CONTROLLER) != JOB_CONTROLLER:

@@ -12,7 +12,7 @@ from scheduler.analysis.causes.root_causes import Prognosis, RootCause, format_k
 from scheduler.analysis.room.partial_gangs import discount_gangs
 from scheduler.analysis.workloads.health import NO_STANDING, Health
 from scheduler.analysis.workloads.summaries import WorkloadSummary, is_workload, list_owners
-from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
+from scheduler.diagnosis.containers import trace_assigned, trace_pod_resize
 from scheduler.diagnosis.creation import (
     describe_held_name,
     trace_cron_job,
@@ -38,7 +38,7 @@ from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify
-from scheduler.engine.objects.pods import has_failed, is_active
+from scheduler.engine.objects.pods import get_pending_resize, has_failed, is_active
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 
 
@@ -203,7 +203,7 @@ def _names_missing_node(evidence: Evidence, pod: Pod) -> bool:
 
 
 def _may_be_symptom(pod: Pod) -> bool:
-    return pod.status is None or _has_restarted(pod) or awaits_resize(pod)
+    return pod.status is None or _has_restarted(pod) or get_pending_resize(pod) is not None
 
 
 def _has_restarted(pod: Pod) -> bool:

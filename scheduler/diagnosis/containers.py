@@ -32,7 +32,7 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.objects import Pod, PodStatus
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import ContainerExit, ContainerState
+from scheduler.engine.objects.pods import ContainerExit, ContainerState, get_pending_resize
 from scheduler.engine.signatures import match_signature
 from scheduler.engine.state.listing import omits_nodes
 from scheduler.fixes.remedies import build_retry, format_log_command
@@ -215,14 +215,9 @@ def _attribute_to_image(evidence: Evidence, pod: Pod, report: ReportedReason, ca
     return replace(cause, origin=("Image", namespace, image), variant=kind)
 
 
-def awaits_resize(pod: Pod) -> bool:
-    conditions = (pod.status and pod.status.conditions) or ()
-    return any(condition.type == "PodResizePending" and condition.status == "True" for condition in conditions)
-
-
 def trace_pod_resize(evidence: Evidence, pod: Pod) -> RootCause | None:
     """Return why a pod's in-place resize has not been applied, or None if none is pending."""
-    if not awaits_resize(pod):
+    if not get_pending_resize(pod):
         return None
     pending, key = find_condition(pod, "PodResizePending"), get_key("Pod", pod)
     assert pending is not None

@@ -29,7 +29,6 @@ from scheduler.diagnosis.suspensions import trace_suspension
 from scheduler.engine.admission.rejections import Rejected, RejectionCode, decode_rejection
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.creation import spec_of
-from scheduler.engine.controllers.jobs import JOB_CONTROLLER
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import age, count, list_names
 from scheduler.engine.framework.failures import Party
@@ -41,6 +40,7 @@ from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.state.clone_claims import passes_on_claims
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import measure_creation_delay
+from scheduler.engine.state.job_status import JOB_CONTROLLER
 from scheduler.engine.state.listing import is_hand_written, is_omitted
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState

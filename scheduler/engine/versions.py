@@ -109,6 +109,8 @@ class Behavior(msgspec.Struct, frozen=True):
     counts_resizes_by_pod: bool = False
     keeps_pod_level_resources: bool = False
     copies_topology_labels: bool = False
+    refuses_infeasible_resizes: bool = False
+    resizes_init_containers: bool = False
 
     @property
     def minor_version(self) -> str:
@@ -186,6 +188,8 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "placement_extension_points": True,
         "relaxed_service_names": True,
         "awaits_completion": True,
+        "refuses_infeasible_resizes": True,
+        "resizes_init_containers": True,
     },
     (36, 2): {"crashes_on_all_partitions": False, "shares_hold_counters": True},
     (36, 3): {"leaks_counters": False},

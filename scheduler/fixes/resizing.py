@@ -8,8 +8,9 @@ from scheduler.analysis.workloads.summaries import summarize_workload
 from scheduler.engine.framework.fixes.change import Put, pod_key
 from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.framework.fixes.requests import is_guaranteed
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.nodes import is_linux
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
@@ -31,8 +32,8 @@ def list_pods_to_resize(state: Simulation, key: ObjectKey, pod: Pod, puts: Seque
     if key[0] != "Deployment" or not pod.node_name or any(put.path[-2:] not in _RESIZABLE for put in puts):
         return []
     node = state.cluster.get("Node", "", pod.node_name)
-    is_linux = node is not None and node.labels.get("kubernetes.io/os", "linux") == "linux"
-    is_supported = is_linux and parse_version(state.settings.behavior.version)[0] >= FIRST_MINOR_VERSION
+    can_resize = parse_version(state.settings.behavior.version)[0] >= FIRST_MINOR_VERSION
+    is_supported = can_resize and isinstance(node, Node) and is_linux(node)
     is_rolling = get_path(state.get_manifest(key), ("spec", "strategy", "type")) != "Recreate"
     if not is_supported or not is_rolling or is_guaranteed(pod):
         return []

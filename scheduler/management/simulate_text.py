@@ -146,6 +146,7 @@ def list_run_notes(run: Run) -> Iterator[str]:
         "be evicted for a NoExecute taint": evictions,
         "be removed from a deleted node": collections,
         "finish": {key: at_us for key, at_us in state.departures.items() if key not in collections},
+        "reach a deadline": {"/".join(key[1:]): at_us for key, at_us in state.active_deadlines.dump()},
     }
     for verb, times_us in timers.items():
         if times_us:

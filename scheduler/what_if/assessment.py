@@ -38,6 +38,7 @@ from scheduler.analysis.workloads.withdrawn_pods import (
 from scheduler.analysis.workloads.workload_changes import WorkloadChange, find_refusal
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.controllers.image_pulls import explain_failed_pull
+from scheduler.engine.controllers.kubelet_admission import find_rejection, is_rejected
 from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
 from scheduler.engine.formatting import capitalize, count, join_sentences, list_some, strip_markup
 from scheduler.engine.framework.reasons import ReasonCode
@@ -62,7 +63,6 @@ from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.values.requests import pod_requests
-from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
 from scheduler.what_if.admission.mutations import doubt_replacement
 from scheduler.what_if.admission.pods import doubt_pending_pod, list_unchecked, review_new_pods, review_updated_pods
@@ -603,20 +603,12 @@ def _has_room(state: Simulation, pod: Pod) -> bool:
 def _check_kubelet_admission(state: Simulation, pod: Pod) -> str:
     if pod.key not in state.pods:
         return ""
-    node = state.cluster.get("Node", "", pod.node_name)
-    if not isinstance(node, Node):
+    if state.cluster.get("Node", "", pod.node_name) is None:
         return "does not exist"
-    without = state.cluster.fork()
-    without.delete(*get_key("Pod", pod))
-    snapshot = without.snapshot()
-    cycle = state.new_cycle(pod, snapshot=snapshot, all_nodes=True).run_filters()
-    if cycle.error or not cycle.pre_filter_status.is_success:
-        return ""
-    checked = ("NodeResourcesFit", "NodeAffinity", "NodePorts")
-    failures = [one.message for one in cycle.trace.all_failures(snapshot.row_of[node.name]) if one.plugin in checked]
-    if first_untolerated(node.taints, pod.spec.tolerations or (), (NO_EXECUTE,)):
-        failures.append("untolerated NoExecute taint")
-    return f"would reject the pod ({', '.join(failures)})" if failures else ""
+    if is_rejected(present := state.pods[pod.key]) and present.status:
+        return f"would reject the pod ({present.status.reason})"
+    rejection = find_rejection(state, pod, pod.node_name)  # no kubelet has seen a pod that what-if itself has added
+    return f"would reject the pod ({rejection.reason})" if rejection else ""
 
 
 def choose_pending(state: Simulation, replicas: WorkloadSummary) -> Pod:

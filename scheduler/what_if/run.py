@@ -438,7 +438,7 @@ class Run(SettlingRun):
         state = self.after
         while self._pinned:
             pod = state.pod(self._pinned.pop())
-            if pod is None or is_cut_off(state, pod) or awaits_image(pod):
+            if pod is None or pod.is_finished or is_cut_off(state, pod) or awaits_image(pod):
                 continue
             if isinstance(node := state.cluster.get("Node", "", pod.node_name), Node) and is_down(node):
                 hold_for_node(state, pod)

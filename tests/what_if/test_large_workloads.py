@@ -82,7 +82,8 @@ def test_a_release_with_a_huge_cron_job_stops_early_too(question):
 
 def test_the_budget_also_bounds_pods_that_need_no_scheduling(monkeypatch):
     monkeypatch.setattr(Run, "check_demand", lambda *_: None)
-    baseline = Baseline(load([*zoned_nodes(), deployment("huge", 2_000, nodeName="a1")]), max_steps=10)
+    unchecked = deployment("huge", 2_000, nodeName="absent")  # a kubelet would reject most of its pods
+    baseline = Baseline(load([*zoned_nodes(), unchecked]), max_steps=10)
     assert (baseline.run.is_exhausted, len(baseline.state.pods)) == (True, 500)
 
 

@@ -6,11 +6,12 @@ import msgspec
 
 from dashboard.kube.completion.conditions import build_condition, find_condition
 from dashboard.kube.moment import Moment
+from scheduler.engine.controllers.container_restarts import restarts_on_failure
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.pod_reports import find_waiting_reason
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest, dig
-from scheduler.engine.objects.pods import JOB_UID_LABELS
+from scheduler.engine.objects.pods import DEADLINE_EXCEEDED, JOB_UID_LABELS, count_restarts
 from scheduler.engine.values.defaults import add_default_tolerations
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.values.requests import compute_qos_class
@@ -44,9 +45,9 @@ def complete_pod(pod: Manifest, moment: Moment) -> None:
         _add_scheduling_failure(pod, moment)
     elif ending := _read_simulated_exit(pod):
         _add_kubelet_status(pod, ending)
-    elif decoded and awaits_image(decoded):
-        _add_pull_conditions(pod)
-    elif "containerStatuses" in status or status["phase"] in _UNEXPLAINED_PHASES:
+    elif decoded and (awaits_image(decoded) or (restarts_on_failure(decoded) and count_restarts(decoded))):
+        _add_container_conditions(pod)
+    elif _has_container_states(status) or status["phase"] in _UNEXPLAINED_PHASES:
         return
     elif reason := find_waiting_reason(decoded or msgspec.convert(pod, Pod), lambda: moment.state):
         _add_kubelet_status(pod, None, reason)
@@ -61,11 +62,28 @@ def _read_simulated_exit(pod: Manifest) -> Manifest | None:
     """The simulation stores nothing about a container but how it has ended."""
     containers = dig(pod, "status.containerStatuses", [])
     is_finished = pod["status"]["phase"] in ("Succeeded", "Failed")
-    if not is_finished or not containers or EXIT_CODE_ANNOTATION not in dig(pod, "metadata.annotations", {}):
+    if not is_finished or not containers:
+        return None
+    if EXIT_CODE_ANNOTATION not in dig(pod, "metadata.annotations", {}) and not _has_missed_deadline(pod["status"]):
         return None
     ending: Manifest | None = dig(containers[0], "state.terminated")
     started = dig(pod, "status.startTime")
     return ending | {"startedAt": started} if ending and started else ending
+
+
+def _has_missed_deadline(status: Manifest) -> bool:
+    """Return whether the simulation has ended the pod at its deadline. A real kubelet also reports the images."""
+    return status.get("reason") == DEADLINE_EXCEEDED and not status["containerStatuses"][0].get("image")
+
+
+def _has_container_states(status: Manifest) -> bool:
+    """Return whether the containers' statuses say more than a simulated resize does."""
+    containers = status.get("containerStatuses")
+    return containers is not None and not (containers and all(map(_has_only_resources, containers)))
+
+
+def _has_only_resources(container: Manifest) -> bool:
+    return "resources" in container and not container.get("state")
 
 
 def _get_key(pod: Manifest) -> str:
@@ -86,15 +104,21 @@ def _add_scheduling_failure(pod: Manifest, moment: Moment) -> None:
     pod["status"]["conditions"] = [*others, build_condition("PodScheduled", False, reason, message, since)]
 
 
-def _add_pull_conditions(pod: Manifest) -> None:
+def _add_container_conditions(pod: Manifest) -> None:
     """The simulation stores the containers' states, and a reason of its own for Ready."""
     status, since = pod["status"], find_condition(pod, "Ready").get("lastTransitionTime", "")
-    names = " ".join(item["name"] for item in status.get("containerStatuses", ()) if not item["ready"])
-    is_initialized = all(item["ready"] for item in status.get("initContainerStatuses", ()))
+    names = " ".join(item["name"] for item in status.get("containerStatuses", ()) if not item.get("ready"))
+    is_initialized = all(
+        item.get("ready") or _has_only_resources(item) for item in status.get("initContainerStatuses", ())
+    )
     unready = "ContainersNotReady", f"containers with unready status: [{names}]", since
     derived = {"Initialized": build_condition("Initialized", is_initialized, since=since)}
-    derived |= {name: build_condition(name, False, *unready) for name in ("Ready", "ContainersReady")}
-    status["conditions"] = [*derived.values(), *(item for item in status["conditions"] if item["type"] not in derived)]
+    is_ready = find_condition(pod, "Ready").get("status") == "True"
+    for name in ("Ready", "ContainersReady"):
+        derived[name] = build_condition(name, True, since=since) if is_ready else build_condition(name, False, *unready)
+    derived["PodScheduled"] = find_condition(pod, "PodScheduled") or build_condition("PodScheduled", True, since=since)
+    others = (item for item in status.get("conditions", ()) if item["type"] not in derived)
+    status["conditions"] = [*derived.values(), *others]
     _add_address(pod)
 
 
@@ -119,13 +143,18 @@ def _add_kubelet_status(pod: Manifest, ending: Manifest | None, waiting_reason: 
     holds = {"Initialized": is_initialized, "Ready": is_up, "ContainersReady": is_up, "PodScheduled": True}
     derived = {name: build_condition(name, value, since=started) for name, value in holds.items()}
     status["conditions"] = list((derived | {item["type"]: item for item in status.get("conditions", ())}).values())
+    stored = (*status.get("containerStatuses", ()), *status.get("initContainerStatuses", ()))
+    resized = {item["name"]: item for item in stored if _has_only_resources(item)}
     status["containerStatuses"] = [_describe_container(item, state, is_up) for item in pod["spec"]["containers"]]
-    if initializers and "initContainerStatuses" not in status:
+    if initializers and all(map(_has_only_resources, status.get("initContainerStatuses", ()))):
         finished = {"terminated": _COMPLETED} if has_started else state
         status["initContainerStatuses"] = [
             _describe_container(item, state if item.get("restartPolicy") == "Always" else finished, has_started)
             for item in initializers
         ]
+    for container in (*status["containerStatuses"], *status.get("initContainerStatuses", ())) if resized else ():
+        reported = resized.get(container["name"], {})
+        container |= {field: reported[field] for field in ("resources", "allocatedResources") if field in reported}
 
 
 def _describe_container(container: Manifest, state: Manifest, is_up: bool) -> Manifest:

@@ -10,10 +10,11 @@ from dashboard.pods.presenters.evidence import Evidence
 from dashboard.queue.presenters.cards import PLACES, describe_retry_events, released_us
 from scheduler.analysis.causes.own_schedulers import describe_other_scheduler
 from scheduler.analysis.room.preview import preview_filters
+from scheduler.analysis.workloads.pending_resizes import describe_pending_resize
 from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.explain.queue_order import explain_first_place
-from scheduler.engine.formatting import join_sentences
+from scheduler.engine.formatting import capitalize, join_sentences
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE, is_stopping
 from scheduler.engine.plugins.dynamic_resources.hints import check_claims_exist
@@ -72,9 +73,12 @@ def describe_status(simulation: Simulation, pod: Pod, last: Last | None, now_us:
         return PodStatus(last.evidence.told, "cross", [_describe_attempt(last, now_us)])
     if pod.is_finished:
         phase = pod.status.phase if pod.status else ""
-        return PodStatus(f"{name} has terminated: {phase}.", "tick" if phase == "Succeeded" else "cross", [])
+        reason = f" ({pod.status.reason})" if pod.status and pod.status.reason else ""
+        return PodStatus(f"{name} has terminated: {phase}{reason}.", "tick" if phase == "Succeeded" else "cross", [])
     if pod.is_terminating:
         return _describe_terminating(simulation, name, pod)
+    if resize := describe_pending_resize(pod):
+        return PodStatus(f"{capitalize(resize)}.", "wait", [])
     if pod.node_name:
         return _describe_bound(simulation, name, pod, last, now_us)
     statement = explain_wait(simulation, pod, last)

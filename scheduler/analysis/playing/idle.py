@@ -1,6 +1,6 @@
 """When a stored cluster's run is idle, which is sooner than settled, and how to describe its final state."""
 
-from scheduler.analysis.playing.settling import CONTROLLER_WAIT_US, EVICTION_WAIT_US, End, Failures
+from scheduler.analysis.playing.settling import CONTROLLER_WAIT_US, EVICTION_WAIT_US, End, Failures, iterate_deadlines
 from scheduler.analysis.workloads.summaries import summarize_workloads
 from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
@@ -25,6 +25,8 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     and evictions for up to a day.
     """
     if simulation.open_cycle is not None or simulation.departures.next_us() is not None or len(simulation.agenda):
+        return False
+    if any(not timer.repeats for timer in iterate_deadlines(simulation)):
         return False
     if simulation.node_timers.is_awaited(simulation.now_us + EVICTION_WAIT_US) or list_unblocked_drains(simulation):
         return False

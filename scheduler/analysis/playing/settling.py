@@ -14,6 +14,7 @@ from scheduler.analysis.workloads.summaries import find_top_owner
 from scheduler.analysis.workloads.withdrawn_pods import may_reallocate, would_fit
 from scheduler.engine.clock import LATEST_US, SECOND_US, duration_us, parse_time
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.controllers.container_restarts import restarts_on_failure
 from scheduler.engine.events import (
     CycleFinished,
     Event,
@@ -29,7 +30,7 @@ from scheduler.engine.events import (
 )
 from scheduler.engine.formatting import age, count, format_name, list_some
 from scheduler.engine.objects import ObjectKey, Pod, Workload
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.base import dig, get_key
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.simulation.dispatch import reconcile
@@ -47,7 +48,7 @@ from scheduler.engine.state.work import AUTOSCALER, AUTOSCALING_KINDS
 from scheduler.engine.values.endings import DURATION_ANNOTATION
 
 MAX_WAIT_SECONDS = 30 * 86_400
-"""A longer toleration counts as indefinite, and a longer wait for a controller or a stop cuts the run short."""
+"""A longer toleration or deadline is indefinite, and a longer wait for a controller or a stop cuts the run short."""
 ROLLOUT_US = 1800 * SECOND_US
 """For how long an adaptive UnitedDeployment may move Pending replicas in vain, or two rounds if that is longer."""
 _MAX_ROLLOUTS = 3
@@ -242,7 +243,7 @@ class Ending:
         for _, step in state.agenda.edits[:1]:
             yield Timer(step.at_us, "edit", ("edit", "", f"“{step.name}”"))
         loops = []
-        for timer in chain(_iterate_node_timers(state), _iterate_departures(state)):
+        for timer in chain(_iterate_node_timers(state), _iterate_departures(state), iterate_deadlines(state)):
             yield timer
             if timer.repeats:
                 loops.append(timer)
@@ -305,7 +306,7 @@ class Ending:
 
 
 def _find_expiry(state: Simulation, key: ObjectKey) -> Timer | None:
-    """Return the reconcile to come for a Job's deadline, or for its deletion after it has finished."""
+    """Return the reconcile to come for the deletion of a Job that has finished."""
     job = state.cluster.get(*key)
     if not isinstance(job, Workload) or (expiry_us := find_expiry_us(job)) is None:
         return None
@@ -352,6 +353,23 @@ def _iterate_departures(state: Simulation) -> Iterator[Timer]:
         yield Timer(due_us, "finish", get_key("Pod", pod), due_us - lifetime_us > arrival_us)
 
 
+def iterate_deadlines(state: Simulation) -> Iterator[Timer]:
+    """Yield the `activeDeadlineSeconds` that a run awaits."""
+    for key in state.active_deadlines if state.departures.is_running else ():
+        due_us = state.active_deadlines.get_due_us(key) or 0
+        if due_us <= state.now_us + MAX_WAIT_SECONDS * SECOND_US:
+            yield Timer(due_us, "finish", key, _has_lasting_deadline(state, key))
+
+
+def _has_lasting_deadline(state: Simulation, key: ObjectKey) -> bool:
+    """Return whether a pod's replacement gets a deadline too, for ever. Only an import accepts such a template."""
+    pod = state.cluster.get(*key)
+    if not isinstance(pod, Pod) or (owner := controller_of(pod)) is None or owner[0] == "Job":
+        return False
+    workload = state.cluster.get(*owner)
+    return isinstance(workload, Workload) and bool(dig(workload.pod_template, "spec.activeDeadlineSeconds"))
+
+
 def _find_last_arrival_us(state: Simulation) -> int:
     """Return the latest first attempt of a waiting pod, apart from those that controllers keep creating anew."""
     waiting = (queued for queued in state.queue if not get_subset_name(queued.pod))
@@ -364,7 +382,7 @@ def _measure_replica_lifetime(state: Simulation, pod: Pod) -> int | None:
     owner = controller_of(pod)
     if owner is None or owner[0] == "Job" or not has_active_controller(state, pod):
         return None
-    return duration_us(pod.annotations.get(DURATION_ANNOTATION, ""))
+    return None if restarts_on_failure(pod) else duration_us(pod.annotations.get(DURATION_ANNOTATION, ""))
 
 
 def _iterate_pod_timers(state: Simulation) -> Iterator[Timer]:

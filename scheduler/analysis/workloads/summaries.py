@@ -28,6 +28,7 @@ from scheduler.engine.controllers.creation import (
     build_pod,
     list_claim_templates,
 )
+from scheduler.engine.controllers.kubelet_admission import find_rejection
 from scheduler.engine.controllers.unchecked_templates import find_pod_refusal
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
@@ -594,7 +595,10 @@ class Obstacle:
     `clause` is the part before the colon, if it quotes a cause.
     """
 
-    code: RejectionCode | Literal["suspended", "paused", "ordered", "too-large", "stranded", "invalid", "failing"]
+    code: (
+        RejectionCode
+        | Literal["suspended", "paused", "ordered", "too-large", "stranded", "invalid", "failing", "rejected"]
+    )
     message: str
     detail: str = ""
     clause: str = ""
@@ -638,6 +642,8 @@ def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle 
         if summary.missing and workload.spec.template and (error := _try_admission(state, key, workload)):
             return Obstacle.from_error(error)
     for key in summary.members:
+        if key in state.work.failures and (obstacle := _find_kubelet_obstacle(state, key)):
+            return obstacle
         if key in state.work.failures and (denial := find_denial(state, key)):
             return Obstacle.from_error(denial)
     if summary.is_too_large:
@@ -653,6 +659,15 @@ def find_webhook_error(summary: WorkloadSummary) -> Invalid | None:
     if united is None or (is_from_server(united) and len(summary.members) > 1):
         return None
     return next(iter(find_errors("UnitedDeployment", msgspec.to_builtins(united))), None)
+
+
+def _find_kubelet_obstacle(state: SimulationState, key: ObjectKey) -> Obstacle | None:
+    """Return why the kubelet of the template's `nodeName` rejects the workload's next pod, if it does."""
+    pod = build_sample_pod(state, key)
+    if pod is None or not (rejection := find_rejection(state, pod, pod.node_name)):
+        return None
+    clause = f"the kubelet of {pod.node_name} rejects its pods"
+    return Obstacle("rejected", f"{clause}: {rejection.reason}", clause=clause)
 
 
 def _try_admission(state: SimulationState, key: ObjectKey, workload: Workload) -> Invalid | None:

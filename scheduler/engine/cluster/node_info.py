@@ -25,11 +25,11 @@ class NodeInfo:
         self._requests: dict[str, int] | None = None
 
     def sum_requests(self) -> Mapping[str, int]:
-        """Return what the pods request together, by resource. Do not modify it."""
+        """Return what the scheduler counts for the pods together, by resource. Do not modify it."""
         if self._requests is None:
             totals: dict[str, int] = {}
             for pod in self.pods:
-                for name, amount in pod.requests.items():
+                for name, amount in pod.requested:
                     totals[name] = totals.get(name, 0) + amount
             self._requests = totals
         return self._requests

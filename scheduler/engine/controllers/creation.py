@@ -17,6 +17,7 @@ from scheduler.engine.cluster.pod_groups import POD_GROUP
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.injection import get_injected, inject
 from scheduler.engine.controllers.kubelet import start_assigned_pod
+from scheduler.engine.controllers.kubelet_admission import find_rejection, has_enough_rejected_pods, reject_pod
 from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.pod_views import shorten_as_pods_do
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
@@ -98,6 +99,7 @@ def make_pod(
 ) -> Manifest:
     """Create a pod for a workload. If the API server would reject it, record FailedCreate and raise ReconcileFailed.
 
+    That is also raised if the kubelet of the template's `nodeName` rejects the pod.
     Return the admitted manifest. Pass it as `like` for further replicas in the same reconcile, to skip their admission.
     """
     try:
@@ -110,11 +112,19 @@ def make_pod(
     except Invalid as error:
         record_event(state, owner, "Warning", "FailedCreate", f"Error creating: {error}")
         raise ReconcileFailed(str(error)) from error
+    node_name = admitted["spec"].get("nodeName")
+    rejection = find_rejection(state, cast(Pod, decode("Pod", admitted)), node_name) if node_name else None
+    if rejection and has_enough_rejected_pods(state, owner):
+        raise ReconcileFailed(rejection.message)
     admitted["metadata"]["creationTimestamp"] = to_rfc3339(state.now_us)
     add(state, AddObject("Pod", admitted))
-    create_ephemeral_claims(state, policies, state.pods[key := f"{owner[1]}/{name}"])
+    key = f"{owner[1]}/{name}"
+    if rejection:
+        reject_pod(state, state.pods[key], rejection)
+        raise ReconcileFailed(rejection.message)
+    create_ephemeral_claims(state, policies, state.pods[key])
     create_resource_claims(state, state.pods[key])
-    if state.pods[key].node_name:
+    if node_name:
         start_assigned_pod(state, state.pods[key])
     return admitted
 

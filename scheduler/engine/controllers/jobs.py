@@ -1,16 +1,17 @@
 """Reconciles a Job. Source: v1.34.1 pkg/controller/job.
 
-Every Job creates the same pods. One whose pods have no exit code, such as an imported one, only keeps its counts and
-indexes: its duration is unknown, so its deadline must not end it. One whose pods have an exit code also gets times and
-conditions, and heeds its deadline.
+Every Job creates the same pods. One that has an exit code, a deadline, a success policy or a `nodeName` also gets
+times and conditions. Any other, such as most imported ones, only keeps its counts and indexes.
 """
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import cast
 
 from msgspec.structs import replace
 
+from scheduler.engine.admission.rejections import Denied
 from scheduler.engine.clock import LATEST_US, format_second
 from scheduler.engine.controllers.creation import make_pod, record_event, spec_of
 from scheduler.engine.controllers.job_cleanup import clean_up_job, follow_job_end
@@ -33,7 +34,9 @@ from scheduler.engine.state.job_status import (
     FAILED_INDEXES,
     find_expiry_us,
     find_met_success_rule,
+    has_conditions,
     is_indexed,
+    is_simulated_job,
     read_indexes,
     set_completed_indexes,
     set_condition,
@@ -48,7 +51,6 @@ from scheduler.engine.workloads.indexes import INDEX_LABEL
 from scheduler.engine.workloads.job import plan_job
 from scheduler.engine.workloads.owned import OwnedPods
 
-JOB_CONTROLLER = "kubernetes.io/job-controller"
 COMPLETIONS_REACHED = "CompletionsReached", "Reached expected number of succeeded pods"
 _RECORDED_FIELDS = ("failed", COMPLETED_INDEXES, FAILED_INDEXES)  # the pods that they count may be gone
 _DEADLINE_EXCEEDED = "DeadlineExceeded", "Job was active longer than specified deadline"
@@ -59,8 +61,8 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
 
     A pod is counted in the Job's status as it ends, so it need not exist any more.
     """
-    if read_job_ending(workload):
-        return _reconcile_fully(state, key) if workload.spec.managed_by in (None, JOB_CONTROLLER) else 0
+    if has_conditions(workload):
+        return _reconcile_fully(state, key) if is_simulated_job(workload) else 0
     if workload.is_finished:
         if JOB_BACKOFF in workload.annotations:  # it has failed here, not before its import
             _stop_pods(state, key)
@@ -73,6 +75,17 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
     wanted, status = _plan(state, key, job), status_of(job)
     wanted.status.update({field: status[field] for field in _RECORDED_FIELDS if status.get(field)})
     return apply_actions(state, key, wanted, _build_creator(state, key, job))
+
+
+def expire_job(state: SimulationState, key: ObjectKey) -> None:
+    """End a Job that has reached its deadline, and stop its pods. Its controller need not be running."""
+    job = _get_job(state, key)
+    failure = set_condition(job, "FailureTarget", *_DEADLINE_EXCEEDED, state.now_us)
+    _change_status(state, key, _decide_end(state, key, job) or failure)
+    with suppress(Denied):  # a reconcile tries again, and reports it
+        _finish(state, key, _get_job(state, key))
+    if state.owners is not None and key not in state.ignored_workloads:
+        state.emit(ReconcilePlanned(*key, state.now_us + max(state.settings.controller_us, 1)))
 
 
 def _plan(state: SimulationState, key: ObjectKey, job: Workload) -> ReconcileActions:
@@ -116,7 +129,6 @@ def _reconcile_fully(state: SimulationState, key: ObjectKey) -> int:
             _change_status(state, key, change)
     job = _get_job(state, key)
     if not job.is_finished:
-        _plan_expiry(state, key, job)  # first, because creating a pod may fail
         return _run_pods(state, key, job)
     if not job.find_condition("Complete", "Failed"):
         _finish(state, key, job)
@@ -161,13 +173,11 @@ def _follow_completions(state: SimulationState, key: ObjectKey, job: Workload) -
 
 
 def _decide_end(state: SimulationState, key: ObjectKey, job: Workload) -> Manifest:
-    failure = find_failure(job)
+    failure = find_failure(state, job)
     if not failure and (rule := find_met_success_rule(job)) is not None:
         return set_condition(job, "SuccessCriteriaMet", "SuccessPolicy", f"Matched rules at index {rule}", state.now_us)
     if not failure and _has_succeeded(job, _get_pods(state, key)):
         return set_condition(job, "SuccessCriteriaMet", *COMPLETIONS_REACHED, state.now_us)
-    if not failure and _has_expired(state, job):
-        failure = _DEADLINE_EXCEEDED
     return set_condition(job, "FailureTarget", *failure, state.now_us) if failure else {}
 
 

@@ -46,8 +46,11 @@ def start_pod(state: SimulationState, pod: Pod) -> None:
 def start_assigned_pod(state: SimulationState, pod: Pod) -> None:
     """Start a new pod whose `spec.nodeName` bypasses the scheduler."""
     node = state.cluster.get("Node", "", pod.node_name)
-    if isinstance(node, Node) and not is_down(node) and not hold_new_pod(state, pod):
-        mark_ready(state, pod)
+    if not isinstance(node, Node) or is_down(node):
+        return
+    patch(state, "Pod", pod, {"status": {"phase": "Running", "startTime": to_rfc3339(state.now_us)}})
+    if not hold_new_pod(state, state.pods[pod.key]):
+        mark_ready(state, state.pods[pod.key])
 
 
 def hold_new_pod(state: SimulationState, pod: Pod) -> bool:

@@ -1,55 +1,65 @@
-"""What a kubelet does with a pod that a client has put on its node, and that no filter may have checked.
+"""What a kubelet does with a pod that has come to its node, and that no filter may have checked.
 
 Source: v1.34.1 pkg/kubelet/lifecycle/predicate.go.
 """
 
-from typing import NamedTuple, cast
+from typing import NamedTuple
 
 from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.controllers.image_pulls import awaits_image
-from scheduler.engine.controllers.kubelet import NO_CONTAINER_STATES, hold_for_claim
-from scheduler.engine.controllers.node_lifecycle import hold_for_node
+from scheduler.engine.controllers.kubelet import NO_CONTAINER_STATES
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.framework.reasons import ReasonCode
-from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pod_status import is_from_cluster
+from scheduler.engine.objects.pods import has_failed, is_active
 from scheduler.engine.plugins.node_ports import conflicts
+from scheduler.engine.state.allocations import find_shortage
 from scheduler.engine.state.job_failures import count_job_failure
 from scheduler.engine.state.node_conditions import tolerates_no_execute
-from scheduler.engine.state.objects import patch
+from scheduler.engine.state.objects import iterate_controlled_pods, patch
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.requests import is_extended_resource, node_allocatable
 
-_FIRST_RESOURCES = ("pods", "cpu", "memory", "ephemeral-storage")
 _UNTOLERATED = "node(s) had taints that the pod didn't tolerate"
+_REASONS = ("OutOf", "NodeAffinity", "NodePorts", "TaintToleration")
+_MAX_REJECTED_JOB_PODS = 100
 
 
-class _Rejection(NamedTuple):
+class Rejection(NamedTuple):
     reason: str
     message: str
 
 
-def find_rejection(state: SimulationState, pod: Pod, node_name: str) -> _Rejection | None:
-    """Return the first reason for which the node's kubelet would fail the pod. That of a down node says nothing."""
-    residents, wanted = state.cluster.infos[node_name], PodInfo(pod)
-    node = cast(Node, residents.node)
-    if is_down(node):
+def is_new_to_kubelet(pod: Pod) -> bool:
+    """Return whether a pod that is written with its node has yet to be admitted there, for all its status says."""
+    return is_active(pod) and not is_from_cluster(pod) and not (pod.status and pod.status.start_time)
+
+
+def find_rejection(state: SimulationState, pod: Pod, node_name: str) -> Rejection | None:
+    """Return the first reason for which the node's kubelet would fail the pod, which may be on that node already.
+
+    A node that is down or missing rejects nothing.
+    """
+    node, wanted = state.cluster.get("Node", "", node_name), PodInfo(pod)
+    if not isinstance(node, Node) or is_down(node):
         return None
-    if shortage := _find_shortage(wanted, residents, node):
-        return shortage
+    if shortage := find_shortage(state, pod, node):
+        return Rejection(f"OutOf{shortage.resource}", shortage.describe())
     if not wanted.shape.required_node_affinity.matches(node.name, node.labels):
         return _fail_predicate("NodeAffinity", ReasonCode.NODE_AFFINITY.message)
-    if any(conflicts(port, residents.ports) for port in wanted.ports):
+    others = state.cluster.pods_on(node_name) if wanted.ports else ()
+    taken = {port for other in others if other.key != wanted.key for port in other.ports}
+    if any(conflicts(port, taken) for port in wanted.ports):
         return _fail_predicate("NodePorts", ReasonCode.HOST_PORT.message)
     if not tolerates_no_execute(pod, node.taints):
         return _fail_predicate("TaintToleration", _UNTOLERATED)
     return None
 
 
-def reject_pod(state: SimulationState, pod: Pod, rejection: _Rejection) -> None:
+def reject_pod(state: SimulationState, pod: Pod, rejection: Rejection) -> None:
     state.emit(EventRecorded(*get_key("Pod", pod), "Warning", *rejection))
     status: dict[str, object] = {
         "phase": "Failed",
@@ -62,25 +72,18 @@ def reject_pod(state: SimulationState, pod: Pod, rejection: _Rejection) -> None:
     count_job_failure(state, pod, "", "", begins=True, ends=True)
 
 
-def hold_unstartable_pod(state: SimulationState, pod: Pod) -> None:
-    """Keep a pod unready if its scheduler has left one of its claims unbound, or if its node is down."""
-    if not hold_for_claim(state, pod):
-        hold_for_node(state, pod)
+def is_rejected(pod: Pod) -> bool:
+    return has_failed(pod) and str(pod.status and pod.status.reason).startswith(_REASONS)
 
 
-def _find_shortage(pod: PodInfo, residents: NodeInfo, node: Node) -> _Rejection | None:
-    """A kubelet ignores an extended resource that its node does not have."""
-    allocatable = node_allocatable(node)
-    requests, used = {**pod.requests, "pods": 1}, {**residents.sum_requests(), "pods": len(residents.pods)}
-    for name in dict.fromkeys((*_FIRST_RESOURCES, *sorted(requests))):
-        if is_extended_resource(name) and name not in allocatable:
-            continue
-        requested, taken, capacity = (amounts.get(name, 0) for amounts in (requests, used, allocatable))
-        if requested and requested > capacity - taken:
-            figures = f"requested: {requested}, used: {taken}, capacity: {capacity}"
-            return _Rejection(f"OutOf{name}", f"Node didn't have enough resource: {name}, {figures}")
-    return None
+def has_enough_rejected_pods(state: SimulationState, owner: ObjectKey) -> bool:
+    """Return whether a controller should wait instead of creating another pod that a kubelet rejects.
+
+    A real one goes on for ever. One such pod shows that, but a Job needs more to reach its `backoffLimit`.
+    """
+    rejected = sum(map(is_rejected, iterate_controlled_pods(state, owner)))
+    return rejected >= (_MAX_REJECTED_JOB_PODS if owner[0] == "Job" else 1)
 
 
-def _fail_predicate(name: str, description: str) -> _Rejection:
-    return _Rejection(name, f"Predicate {name} failed: {description}")
+def _fail_predicate(name: str, description: str) -> Rejection:
+    return Rejection(name, f"Predicate {name} failed: {description}")

@@ -16,7 +16,7 @@ def find_waiting_reason(pod: Pod, load_state: Callable[[], SimulationState]) -> 
 
     Most manifests decide it alone, and a past state is costly to load.
     """
-    if not pod.node_name or (pod.status and pod.status.container_statuses):
+    if not pod.node_name or (pod.status and any(item.state for item in pod.status.container_statuses or ())):
         return ""
     if not _is_starting(pod, load_state):
         return ""

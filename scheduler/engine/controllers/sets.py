@@ -21,10 +21,12 @@ from scheduler.engine.controllers.creation import (
 )
 from scheduler.engine.controllers.deployments import REVISION
 from scheduler.engine.controllers.in_place import resume_imported_updates, update_pods_in_place
+from scheduler.engine.controllers.kubelet_admission import find_rejection, is_rejected
 from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.unchecked_templates import find_pod_refusal
 from scheduler.engine.controllers.writing import apply_actions, status_of, write_counts
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, Workload, api_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.claim_retention import sync_claim_owners
@@ -33,6 +35,7 @@ from scheduler.engine.state.removal import is_held_claim
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.actions import PodCreation, ReconcileActions
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
+from scheduler.engine.workloads.owned import OwnedPods
 from scheduler.engine.workloads.pod_identity import HASH, REVISION_HASH
 from scheduler.engine.workloads.replica_set import plan_replica_set
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet, plan_stateful_set
@@ -88,16 +91,39 @@ def reconcile_with_revisions(
         resume_imported_updates(state, key, workload)
     pods = owned_pods(state, key)
     used = {current, updated, *pods.revisions}
-    wanted = decide(pods, current, updated, state.now_us)
-    error = None
+
+    def plan(given: OwnedPods) -> ReconcileActions:
+        return decide(given, current, updated, state.now_us)
+
+    wanted = plan(pods)
+    error: Invalid | None = None
+    if len(pods) > len(pods.active) and (kept := _list_kept_rejections(state, key, pods, wanted, plan)):
+        wanted = replace(wanted, deletes=tuple(pod for pod in wanted.deletes if pod.name not in kept))
+        error = ReconcileFailed(f"the kubelet rejects {kept[0]}")
     if wanted.deletes and key[0] in IN_PLACE_KINDS:
-        deletions, error = update_pods_in_place(state, key, workload, updated, wanted.deletes)
-        wanted = replace(wanted, deletes=deletions)
+        deletions, refusal = update_pods_in_place(state, key, workload, updated, wanted.deletes)
+        wanted, error = replace(wanted, deletes=deletions), refusal or error
     waits = apply_actions(state, key, wanted, create)
     revisions.prune_revisions(state, key, used, workload.spec.revision_history_limit)
     if error is not None:
         raise error
     return waits
+
+
+def _list_kept_rejections(
+    state: SimulationState,
+    key: ObjectKey,
+    pods: OwnedPods,
+    wanted: ReconcileActions,
+    plan: Callable[[OwnedPods], ReconcileActions],
+) -> list[str]:
+    """Return the rejected pods that a StatefulSet would delete only to create them again, with the same fate."""
+    doomed = (state.pods[f"{key[1]}/{deletion.name}"] for deletion in wanted.deletes)
+    names = [pod.name for pod in doomed if is_rejected(pod) and find_rejection(state, pod, pod.node_name)]
+    if not names:
+        return []
+    again = {(new.name, new.revision) for new in plan(OwnedPods(pod for pod in pods if pod.name not in names)).creates}
+    return [pod.name for pod in pods if pod.name in names and (pod.name, pod.revision) in again]
 
 
 def _replicas(workload: Workload) -> int:

@@ -109,3 +109,7 @@ def parse_avoided_controllers(text: str) -> list[tuple[str, str]]:
         return [(str(owner.get("kind", "")), str(owner.get("uid", ""))) for owner in owners]
     except msgspec.DecodeError, RecursionError, LookupError, TypeError, AttributeError:
         return []
+
+
+def is_linux(node: Node) -> bool:
+    return node.labels.get("kubernetes.io/os", "linux") == "linux"

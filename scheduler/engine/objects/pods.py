@@ -8,6 +8,8 @@ from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value,
 from scheduler.engine.objects.selectors import Affinity, TopologySpreadConstraint
 
 _FINISHED = ("Succeeded", "Failed")
+DEADLINE_EXCEEDED = "DeadlineExceeded"
+RESIZE_PENDING = "PodResizePending"
 MIRROR = "kubernetes.io/config.mirror"  # the annotation of a static pod
 JOB_NAME_LABELS = ("batch.kubernetes.io/job-name", "job-name")
 JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
@@ -250,6 +252,21 @@ def get_ready_condition(pod: Pod) -> PodCondition | None:
         if condition.type == "Ready":
             return condition
     return None
+
+
+def get_pending_resize(pod: Pod) -> PodCondition | None:
+    """Return the condition with which the kubelet has deferred a resize or found it infeasible, if it has."""
+    for condition in (pod.status and pod.status.conditions) or ():
+        if condition.type == RESIZE_PENDING and condition.status == "True":
+            return condition
+    return None
+
+
+def count_restarts(pod: Pod) -> int:
+    """Return how often the pod's containers have restarted, with its init containers."""
+    status = pod.status or PodStatus()
+    containers = (*(status.container_statuses or ()), *(status.init_container_statuses or ()))
+    return sum(container.restart_count for container in containers if isinstance(container.restart_count, int))
 
 
 def has_failed(pod: Pod) -> bool:

@@ -7,22 +7,25 @@ import msgspec
 
 from scheduler.engine import clock, events
 from scheduler.engine.controllers import handlers
+from scheduler.engine.controllers.container_restarts import is_restart, measure_next_step_us
 from scheduler.engine.controllers.deletions import track_deletion
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.names import record_name
 from scheduler.engine.cycle.scores import TieChoice
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import KubernetesObject, Node, Pod, PodStatus, decode, key_of, patch_object
+from scheduler.engine.objects import KubernetesObject, Node, Pod, PodStatus, Workload, decode, key_of, patch_object
 from scheduler.engine.objects.kinds import build_key, identify
 from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.settings import NodeGroupSize
+from scheduler.engine.state.active_deadlines import track_job_deadline, track_node_deadlines, track_pod_deadline
 from scheduler.engine.state.drains import Drain, DrainOptions, Termination, Turn
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.parts import OpenCycle
+from scheduler.engine.state.resizes import is_resize_answer
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import is_orphaned
 from scheduler.engine.state.tally import Tally, TallyData
@@ -87,8 +90,14 @@ def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None
         _track_bound_pod(state, new)
         if new.is_terminating:
             track_stop(state, new)
-    elif isinstance(new, Node) and len(state.node_timers.stops):
-        _track_stops(state, new)
+        if new.spec.active_deadline_seconds is not None:
+            track_pod_deadline(state, None, new)
+    elif isinstance(new, Node):
+        track_node_deadlines(state, new, is_new=True)
+        if len(state.node_timers.stops):
+            _track_stops(state, new)
+    elif kind == "Job" and isinstance(new, Workload):
+        track_job_deadline(state, None, new)
     state.deleted_pods.pop(key, None)
     handlers.on_added(state, kind, new)
 
@@ -109,6 +118,8 @@ def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> 
         _pod_replaced(state, old, new)
     elif isinstance(new, Node) and isinstance(old, Node):
         _track_node(state, old, new)
+    elif kind == "Job" and isinstance(new, Workload) and isinstance(old, Workload):
+        track_job_deadline(state, old, new)
     handlers.on_updated(state, kind, old, new)
 
 
@@ -130,10 +141,17 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
         elif DURATION_ANNOTATION in new.annotations and awaits_image(old) != awaits_image(new):
             _untrack_bound_pod(state, old)
             _track_bound_pod(state, new)
-        if new.is_terminating or new.is_finished or "conditions" in (happening.patch.get("status") or {}):
+        elif new.spec.restart_policy == "OnFailure" and is_restart(old, new):
+            state.departures.remove(new.key)
+            if (delay_us := measure_next_step_us(state, new)) is not None:
+                state.departures.add(new.key, state.now_us + delay_us)
+        has_conditions = "conditions" in (happening.patch.get("status") or {}) and not is_resize_answer(happening.patch)
+        if new.is_terminating or new.is_finished or has_conditions:
             state.work.readying.remove(new.key)  # any other patch leaves the pod starting
             if is_in_place_patch(happening.patch):
                 handlers.on_updated_in_place(state, new)
+    elif kind == "Job" and isinstance(new, Workload) and isinstance(old, Workload):
+        track_job_deadline(state, old, new)
     if old.metadata is not new.metadata and old.metadata.owner_references != new.metadata.owner_references:
         handlers.on_updated(state, kind, old, new)
     else:
@@ -147,6 +165,7 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         return
     state.cluster.delete(kind, namespace, name)
     state.changes.objects.add((kind, namespace, name))
+    state.active_deadlines.remove((kind, namespace, name))
     if isinstance(old, Pod):
         state.queue.nominator.remove(old)
         state.messages.pop(old.key, None)
@@ -159,6 +178,7 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         _untrack_bound_pod(state, old)
     elif isinstance(old, Node):
         _track_stops(state, old)
+        track_node_deadlines(state, old)
         state.node_timers.drains.forget_node(name)
         state.node_timers.down_seqs.pop(name, None)
     if old is not None:
@@ -202,6 +222,8 @@ def _track_node(state: SimulationState, old: Node, new: Node) -> None:
     timers = state.node_timers
     if get_readiness(old) != get_readiness(new):
         _track_stops(state, new)
+        if "Unknown" in (get_readiness(old), get_readiness(new)):
+            track_node_deadlines(state, new)
     if not new.spec.unschedulable and new.name not in timers.drains.terminations:
         timers.drains.remove(new.name)
         if turn := timers.drains.turns.get(new.name):
@@ -224,6 +246,8 @@ def _pod_replaced(state: SimulationState, old: Pod, new: Pod) -> None:
             state.node_timers.drains.stop_awaiting(new.node_name, [uid_of(new)], state.now_us)
     if old.is_terminating or new.is_terminating:
         track_stop(state, new)
+    if old.spec.active_deadline_seconds is not None or new.spec.active_deadline_seconds is not None:
+        track_pod_deadline(state, old, new)
     queue = state.queue
     if new.node_name or new.is_finished:
         queue.nominator.remove(old)
@@ -351,6 +375,8 @@ def _bind(state: SimulationState, pod: Pod, node: str, *, starts: bool) -> None:
         state.record_patch(key, {"spec": {"nodeName": node}, "status": started})
     state.messages.pop(pod.key, None)
     _track_bound_pod(state, bound)
+    if bound.spec.active_deadline_seconds is not None:
+        track_pod_deadline(state, pod, bound)
     handlers.on_bound(state, bound)
 
 

@@ -21,6 +21,7 @@ from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.kubelet import pull_new_images, retry_pulls
+from scheduler.engine.controllers.kubelet_admission import find_rejection, is_new_to_kubelet, reject_pod
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
 from scheduler.engine.controllers.ownership import adopt_orphans, settle_owner
 from scheduler.engine.controllers.pod_autoscalers import plan_autoscaler
@@ -71,7 +72,9 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
     objects.add(state, AddObject(kind, manifest))
     if isinstance(pod := state.cluster.get(*key_of(kind, manifest)), Pod):
         if pod.node_name and get_ready_condition(pod) is None:
-            pull_new_images(state, None, pod)
+            if is_new_to_kubelet(pod) and (rejection := find_rejection(state, pod, pod.node_name)):
+                reject_pod(state, pod, rejection)
+            pull_new_images(state, None, state.pods[pod.key])
         check_placed_pod(state, state.pods[pod.key])
     elif state.settings.controllers:
         inherit_sidecars(state, key_of(kind, manifest))
@@ -102,8 +105,10 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
     if isinstance(old, Node) and state.settings.has_node_lifecycle:
         objects.update(state, UpdateObject(kind, add_condition_taints(state, old, manifest)))
         react_to_node(state, old, old.name)
+        objects.retry_resizes(state, old.name)
     elif isinstance(old, Pod):
         objects.update(state, command)
+        objects.answer_resize(state, old, state.pods[old.key])
         pull_new_images(state, old, state.pods[old.key])
         new = state.pods[old.key]
         if (old.node_name, old.spec.tolerations) != (new.node_name, new.spec.tolerations):

@@ -1,16 +1,20 @@
-"""Ends the pods whose `podium.dev/duration` is over, and counts them for their Jobs."""
+"""Ends the pods whose `podium.dev/duration` or deadline is over, and counts them for their Jobs."""
 
 from scheduler.engine.clock import format_second
+from scheduler.engine.controllers.container_restarts import restart_containers, restarts_on_failure
+from scheduler.engine.controllers.creation import record_event
+from scheduler.engine.controllers.jobs import expire_job
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key
-from scheduler.engine.objects.pods import is_stopping
+from scheduler.engine.objects.pods import DEADLINE_EXCEEDED, is_stopping
 from scheduler.engine.state.disruption import sync_simulated_budgets
-from scheduler.engine.state.job_failures import JOB_BACKOFF, count_failed_exit
+from scheduler.engine.state.job_failures import JOB_BACKOFF, KILLED, count_failed_exit
 from scheduler.engine.state.job_status import (
     COMPLETED_INDEXES,
     add_index,
     get_pod_index,
+    has_conditions,
     is_indexed,
     set_completed_indexes,
 )
@@ -22,6 +26,8 @@ from scheduler.engine.state.stopping import is_orphaned
 from scheduler.engine.state.termination import remove_stopped_pod
 from scheduler.engine.values.endings import read_exit_code
 
+_PAST_DEADLINE = "Pod was active on the node longer than the specified deadline"
+
 
 def end_due_pods(state: SimulationState) -> None:
     for key in state.departures.take_due(state.now_us):
@@ -31,6 +37,8 @@ def end_due_pods(state: SimulationState) -> None:
             continue
         if is_stopping(pod):
             remove_stopped_pod(state, pod)
+        elif restarts_on_failure(pod) and pod.spec.containers:
+            restart_containers(state, pod)
         elif (exit_code := read_exit_code(pod.annotations)) is not None:
             _finish_pod(state, pod, exit_code)
         else:
@@ -38,9 +46,20 @@ def end_due_pods(state: SimulationState) -> None:
             remove(state, *get_key("Pod", pod), cause="completed", is_immediate=True)
 
 
+def enforce_deadlines(state: SimulationState) -> None:
+    """Fail the pods and Jobs that have reached their `activeDeadlineSeconds`, even while controllers are off."""
+    while state.departures.is_running and (key := state.active_deadlines.first(state.now_us)) is not None:
+        if key[0] == "Job":
+            expire_job(state, key)
+            continue
+        explanation = {"reason": DEADLINE_EXCEEDED, "message": _PAST_DEADLINE}
+        _finish_pod(state, state.pods[f"{key[1]}/{key[2]}"], KILLED, explanation)
+        record_event(state, key, "Normal", DEADLINE_EXCEEDED, _PAST_DEADLINE)
+
+
 def record_pod_completion(state: SimulationState, pod: Pod) -> None:
     """Increment the succeeded count of the Job that owns this pod, if any, when the pod's lifetime ends."""
-    if state.owners is not None and (job := _find_job(state, pod)):
+    if (job := _find_job(state, pod)) and (state.owners is not None or has_conditions(job)):
         _count_success(state, job, pod)
 
 
@@ -59,9 +78,10 @@ def _count_success(state: SimulationState, job: Workload, pod: Pod) -> None:
     patch(state, "Job", job, fields)
 
 
-def _finish_pod(state: SimulationState, pod: Pod, exit_code: int) -> None:
+def _finish_pod(state: SimulationState, pod: Pod, exit_code: int, explanation: Manifest | None = None) -> None:
     """The Job counts the pod even while controllers are off, because it does not look at finished pods later."""
-    patch(state, "Pod", pod, {"status": _build_final_status(pod, exit_code, format_second(state.now_us))})
+    status = _build_final_status(pod, exit_code, format_second(state.now_us))
+    patch(state, "Pod", pod, {"status": status | (explanation or {})})
     job = _find_job(state, pod)
     if job and exit_code:
         count_failed_exit(state, job, pod, exit_code)

@@ -32,6 +32,7 @@ def fork[State: SimulationState](of: State, *, autoscalers: bool = False) -> Sta
     copy.messages, copy.tally, copy.preempting = dict(of.messages), Tally.load(of.tally.dump()), set(of.preempting)
     copy.queue = of.queue.fork(of.pods)
     copy.departures, copy.agenda = of.departures.copy(), _copy_agenda(of)
+    copy.active_deadlines.load(of.active_deadlines.dump())
     copy.node_timers, copy.ignores_deadlines = NodeTimers(of.node_timers.dump()), True
     copy.configure(of.configuration, msgspec.to_builtins(of.settings))
     copy.cluster = of.cluster.fork()

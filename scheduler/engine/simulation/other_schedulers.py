@@ -3,7 +3,9 @@
 from msgspec.structs import replace
 
 from scheduler.engine.commands import RecordBinding, RecordFailure
-from scheduler.engine.controllers.kubelet_admission import find_rejection, hold_unstartable_pod, reject_pod
+from scheduler.engine.controllers.kubelet import hold_for_claim
+from scheduler.engine.controllers.kubelet_admission import find_rejection, reject_pod
+from scheduler.engine.controllers.node_lifecycle import hold_for_node
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import (
@@ -121,6 +123,7 @@ def _finish_own_binding(state: SimulationState, pod: Pod, decision: Decision, ob
         reject_pod(state, state.pods[pod.key], rejection)
     else:
         state.control.move_all(ASSIGNED_POD_ADD, None, state.pods[pod.key])
-        hold_unstartable_pod(state, state.pods[pod.key])
+        if not hold_for_claim(state, state.pods[pod.key]):
+            hold_for_node(state, state.pods[pod.key])
         cycles.follow_binding(state, pod.key)
     end_nomination(state, pod)

@@ -11,7 +11,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import ClockAdvanced
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.carried_edits import play_edits
-from scheduler.engine.simulation.departures import end_due_pods
+from scheduler.engine.simulation.departures import end_due_pods, enforce_deadlines
 from scheduler.engine.simulation.dispatch import run_due
 from scheduler.engine.simulation.scenarios import play_due
 from scheduler.engine.state.deadlines import get_next_deadline_us
@@ -74,6 +74,7 @@ def next_timer_us(state: SimulationState, *, with_edits: bool = True) -> int | N
         _next_backoff_flush_us(state),
         _next_leftover_flush_us(state),
         state.departures.next_us(),
+        state.active_deadlines.next_us() if state.departures.is_running else None,
         state.node_timers.next_us(),
         state.agenda.next_us(),
         state.work.next_us(),
@@ -109,13 +110,14 @@ def get_backoff_release_us(state: SimulationState, queued: QueuedPod) -> int | N
 
 
 def run_due_timers(state: SimulationState) -> None:
-    """Run all timers due now, in order: the two flushes, pod lifetimes, node timers, scenario, controllers, edits."""
+    """Run all timers due now, in order: the two flushes, pods' ends, node timers, scenario, controllers, edits."""
     now, settings = state.now_us, state.settings
     if _is_tick(now, settings.backoff_flush_us, _backoff_origin(state)):
         state.control.flush_backoff_completed()
     if _is_tick(now, settings.leftover_flush_us, state.start_us):
         state.control.flush_unschedulable_leftover()
     end_due_pods(state)
+    enforce_deadlines(state)
     run_node_timers(state)
     play_due(state)
     run_due(state)

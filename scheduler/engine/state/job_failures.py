@@ -4,15 +4,16 @@ from typing import Any, NamedTuple
 
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
-from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.objects.base import Manifest, dig, get_key, read_field
 from scheduler.engine.objects.nodes import get_readiness
-from scheduler.engine.objects.pods import DELETION_CAUSE, has_failed
+from scheduler.engine.objects.pods import DELETION_CAUSE, count_restarts, has_failed
 from scheduler.engine.state.job_status import (
     COMPLETED_INDEXES,
     FAILED_INDEXES,
     add_index,
     count_failed_indexes,
     get_pod_index,
+    has_conditions,
     read_indexes,
     set_condition,
 )
@@ -29,7 +30,8 @@ JOB_BACKOFF = "podium.dev/backoff"
 AWAITS_LOST_POD = "The Job replaces a pod only once it has failed, which a pod on an unreachable node never does."
 _NO_LOSSES = ("rescheduled", "forbidden", "completed")  # the causes of deletions that a real cluster does not have
 _FIRST_BACKOFF_US, _LONGEST_BACKOFF_US = 10 * SECOND_US, 600 * SECOND_US
-_EXIT_CODE = 137  # SIGKILL, because a simulated pod uses up its grace period
+KILLED = 137
+"""The exit code after SIGKILL, because a simulated pod uses up its grace period."""
 _STOPPED_CONDITIONS = {"PodScheduled": "True", "Initialized": "True", "Ready": "False", "ContainersReady": "False"}
 
 
@@ -84,7 +86,7 @@ def describe_assumed_exit(state: SimulationState, key: ObjectKey) -> str:
     job = state.cluster.get(*key)
     if key[0] != "Job" or not isinstance(job, Workload) or not _match_policy(job, is_eviction=True).reads_exit_code:
         return ""
-    return f"For the podFailurePolicy of Job {key[1]}/{key[2]}, a killed container exits with code {_EXIT_CODE}."
+    return f"For the podFailurePolicy of Job {key[1]}/{key[2]}, a killed container exits with code {KILLED}."
 
 
 def _judge_loss(job: Workload, ruling: _Ruling, lost_pods: int) -> str:
@@ -92,20 +94,23 @@ def _judge_loss(job: Workload, ruling: _Ruling, lost_pods: int) -> str:
     if ruling.action == "Ignore":
         return ""
     if ruling.action == "FailJob":
-        assumption = f", assuming exit code {_EXIT_CODE}" if ruling.reads_exit_code else ""
+        assumption = f", assuming exit code {KILLED}" if ruling.reads_exit_code else ""
         return f"Its podFailurePolicy fails the Job when a pod is disrupted{assumption}."
-    is_per_index = job.spec.backoff_limit_per_index is not None
-    limit = read_field(job.spec.backoff_limit, int, get_default_backoff_limit(is_per_index=is_per_index))
-    if _count_failures(job) + lost_pods > limit:
+    if _count_failures(job) + lost_pods > (limit := _get_backoff_limit(job)):
         return f"Lost pods count as failures, so the Job exceeds its backoffLimit of {limit} and fails."
     return ""
+
+
+def _get_backoff_limit(job: Workload) -> int:
+    is_per_index = job.spec.backoff_limit_per_index is not None
+    return read_field(job.spec.backoff_limit, int, get_default_backoff_limit(is_per_index=is_per_index))
 
 
 def _count_failures(job: Workload) -> int:
     return read_field((job.status or {}).get("failed"), int, 0)
 
 
-def _match_policy(job: Workload, is_eviction: bool, has_kubelet: bool = True, exit_code: int = _EXIT_CODE) -> _Ruling:
+def _match_policy(job: Workload, is_eviction: bool, has_kubelet: bool = True, exit_code: int = KILLED) -> _Ruling:
     """Return the action of the first rule that a stopped pod matches, or "Count". Source: matchPodFailurePolicy.
 
     Without a kubelet, nothing reports exit codes.
@@ -200,9 +205,10 @@ def _exhausts_index(state: SimulationState, job: Workload, pod: Pod) -> bool:
     return sum(has_failed(other) and get_pod_index(other) == index for other in pods) > limit
 
 
-def find_failure(job: Workload) -> tuple[str, str] | None:
-    """Return the reason and the message with which a Job fails for its failed pods, if it does."""
-    if _count_failures(job) and _judge_loss(job, _Ruling("Count", reads_exit_code=False), 0):
+def find_failure(state: SimulationState, job: Workload) -> tuple[str, str] | None:
+    """Return the reason and the message with which a Job fails for its failed pods or their restarts, if it does."""
+    has_lost_pods = _count_failures(job) and _judge_loss(job, _Ruling("Count", reads_exit_code=False), 0)
+    if has_lost_pods or _exhausts_restarts(state, job):
         return "BackoffLimitExceeded", "Job has reached the specified backoff limit"
     failed = count_failed_indexes(job)
     if failed > read_field(job.spec.max_failed_indexes, int, failed):
@@ -210,6 +216,14 @@ def find_failure(job: Workload) -> tuple[str, str] | None:
     if failed and failed + count_indexes(read_indexes(job, COMPLETED_INDEXES)) >= (job.spec.completions or 0):
         return "FailedIndexes", "Job has failed indexes"
     return None
+
+
+def _exhausts_restarts(state: SimulationState, job: Workload) -> bool:
+    """Return whether the restarts of the pods that still run have reached the `backoffLimit`."""
+    if dig(job.pod_template, "spec.restartPolicy") != "OnFailure":
+        return False
+    pods = (pod for pod in iterate_controlled_pods(state, get_key("Job", job)) if not pod.is_finished)
+    return sum(map(count_restarts, pods)) >= max(_get_backoff_limit(job), 1)
 
 
 def _record_failure(state: SimulationState, job: Workload, status: Manifest) -> None:
@@ -230,7 +244,7 @@ def enforce_backoff_limit(state: SimulationState, job: Workload) -> bool:
 
 def _build_failed_status(state: SimulationState, job: Workload, ruling: _Ruling, message: str) -> Manifest:
     reason = "PodFailurePolicy" if ruling.action == "FailJob" else "BackoffLimitExceeded"
-    if read_job_ending(job):
+    if has_conditions(job):
         return set_condition(job, "FailureTarget", reason, message, state.now_us)
     now = to_rfc3339(state.now_us)
     failed = {"type": "Failed", "status": "True", "reason": reason, "message": message, "lastTransitionTime": now}

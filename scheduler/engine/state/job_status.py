@@ -17,6 +17,7 @@ from scheduler.engine.workloads.indexes import (
 )
 from scheduler.engine.workloads.job import resolve_completions
 
+JOB_CONTROLLER = "kubernetes.io/job-controller"
 COMPLETED_INDEXES, FAILED_INDEXES = "completedIndexes", "failedIndexes"
 
 
@@ -84,19 +85,24 @@ def count_failed_indexes(job: Workload) -> int:
     return count_indexes(read_indexes(job, FAILED_INDEXES)) if is_indexed(job) else 0
 
 
+def is_simulated_job(job: Workload) -> bool:
+    return job.spec.managed_by in (None, JOB_CONTROLLER)
+
+
+def has_conditions(job: Workload) -> bool:
+    """Return whether the simulation keeps the Job's times and conditions, because something in it can end it."""
+    spec, pod_spec = job.spec, dig(job.pod_template, "spec", {})
+    has_limits = spec.active_deadline_seconds is not None or spec.success_policy
+    may_fail_pods = pod_spec.get("activeDeadlineSeconds") or pod_spec.get("nodeName")  # a kubelet would do that
+    return bool(read_job_ending(job) or ((has_limits or may_fail_pods) and is_simulated_job(job)))
+
+
 def find_expiry_us(job: Workload) -> int | None:
-    """Return when a running Job reaches its deadline or a finished one is deleted, if it does."""
-    if job.spec.active_deadline_seconds is None and job.spec.ttl_seconds_after_finished is None:
+    """Return when a finished Job is deleted, if it is."""
+    seconds = job.spec.ttl_seconds_after_finished
+    if not isinstance(seconds, int) or not (end := job.find_condition("Complete", "Failed")):
         return None
-    if end := job.find_condition("Complete", "Failed"):
-        if HELM_HOOK in job.annotations:  # Helm fails if the deletion reaches it together with the end
-            return None
-        since, seconds = end.get("lastTransitionTime"), job.spec.ttl_seconds_after_finished
-    elif not job.is_finished and not job.spec.suspend:
-        since, seconds = (job.status or {}).get("startTime"), job.spec.active_deadline_seconds
-    else:
+    if HELM_HOOK in job.annotations:  # Helm fails if the deletion reaches it together with the end
         return None
-    since_us = parse_time(read_field(since, str, ""))
-    if since_us is None or not isinstance(seconds, int) or not read_job_ending(job):
-        return None
-    return since_us + seconds * SECOND_US
+    since_us = parse_time(read_field(end.get("lastTransitionTime"), str, ""))
+    return since_us + seconds * SECOND_US if since_us is not None and read_job_ending(job) else None

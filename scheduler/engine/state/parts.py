@@ -41,7 +41,7 @@ class Departures:
     """The end times of bound pods that have a limited lifetime (the `podium.dev/duration` annotation)."""
 
     is_running = True
-    """Whether pods end at all. If not, no Job reaches its deadline either."""
+    """Whether pods end at all. If not, no pod or Job reaches its deadline either."""
 
     def __init__(self) -> None:
         self._at: dict[str, int] = {}

@@ -31,7 +31,7 @@ from scheduler.engine.state.node_timers import NodeTimers
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.parts import Changes, Departures, OpenCycle
 from scheduler.engine.state.tally import Tally
-from scheduler.engine.state.work import Work
+from scheduler.engine.state.work import DueQueue, Work
 
 ManifestLoader = Callable[[ObjectKey], dict[str, Any] | None]
 
@@ -53,6 +53,7 @@ class SimulationState(ABC):
         self.cluster = ClusterState()
         self.messages: dict[str, str] = {}
         self.departures = Departures()
+        self.active_deadlines: DueQueue[ObjectKey] = DueQueue()  # see `state.active_deadlines`
         self.node_timers = NodeTimers()
         self.agenda = Agenda()
         self.open_cycle: OpenCycle | None = None

@@ -13,13 +13,15 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.admission.writes import complete_update, list_change_errors, list_manifest_errors
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import PriorityClass, RuntimeClass, key_of, merge_patch
+from scheduler.engine.objects import Node, Pod, PriorityClass, RuntimeClass, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
+from scheduler.engine.objects.nodes import is_linux
 from scheduler.engine.state.claim_resizes import validate_claim_update
 from scheduler.engine.state.definitions import validate_definition_write
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.listing import is_hand_written, is_listed
+from scheduler.engine.state.resizes import list_oversized
 from scheduler.engine.state.service_addresses import validate_addresses
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import gated_fields
@@ -68,11 +70,34 @@ def list_update_errors(
         return errors
     if is_served and not is_validated and (errors := list(find_device_changes(kind, old, new))):
         return errors
+    if is_resize and not is_validated and (errors := list(_validate_resize(state, old, new))):
+        return errors
     if kind == "Job" and is_served:  # an apply keeps these labels, even where what-if cannot tell who set them
         return list(validate_uid_labels(old, new))
     if kind == "PersistentVolumeClaim":
         return list(validate_claim_update(state, old, new, is_complete=is_served and is_hand_written(state)))
     return list(_find_conflicts(state, kind, old, complete_update(kind, old, new), is_served, is_validated))
+
+
+def _validate_resize(state: SimulationState, old: Manifest, new: Manifest) -> Iterator[Invalid]:
+    """Yield why a pod on a node cannot be resized. Source: v1.36.3 plugin/pkg/admission/podresize.
+
+    The schedulers of 1.16 and 1.17 count only a pod's spec, so those versions also refuse what exceeds the node.
+    """
+    before, pod = (msgspec.convert({"spec": manifest["spec"]}, Pod) for manifest in (old, new))
+    node, behavior = state.cluster.get("Node", "", pod.node_name), state.settings.behavior
+    if not isinstance(node, Node) or before.spec == pod.spec:
+        return
+    pairs = zip(before.spec.init_containers or (), pod.spec.init_containers or (), strict=False)
+    is_init_resized = any(was.resources != now.resources and not now.restart_policy for was, now in pairs)
+    if is_init_resized and not behavior.resizes_init_containers:
+        yield forbidden("spec", "resources for non-sidecar init containers are immutable")
+    elif behavior.refuses_infeasible_resizes and not is_linux(node):
+        system = node.labels["kubernetes.io/os"]
+        yield Rejected(f'pod resize is only supported on linux nodes, node "{node.name}" is "{system}"')
+    elif (behavior.refuses_infeasible_resizes or behavior.is_classic) and (oversized := list_oversized(pod, node)):
+        figures = "; ".join("{}, requested: {}, allocatable: {}".format(*amounts) for amounts in oversized)
+        yield Rejected(f"node didn't have enough allocatable resources: {figures}")
 
 
 def _has_max_unavailable(state: SimulationState, old: Manifest) -> bool:

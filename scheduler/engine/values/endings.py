@@ -7,7 +7,7 @@ stays, as Succeeded or Failed. A Job or CronJob can have both, for those of its 
 from collections.abc import Mapping
 
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.pods import Pod
+from scheduler.engine.objects.pods import DEADLINE_EXCEEDED, Pod
 from scheduler.engine.objects.workloads import Workload
 from scheduler.engine.values.integers import parse_whole_number
 
@@ -34,4 +34,11 @@ def read_job_ending(job: Workload) -> dict[str, str]:
 
 def find_exit_node(pod: Pod) -> str | None:
     """Return the node of a pod that has finished in a simulation, or None for any other pod."""
-    return pod.node_name if pod.is_finished and EXIT_CODE_ANNOTATION in pod.annotations else None
+    return pod.node_name if pod.is_finished and has_simulated_exit(pod) else None
+
+
+def has_simulated_exit(pod: Pod) -> bool:
+    """Return whether a finished pod has ended by its annotations or at its deadline."""
+    return EXIT_CODE_ANNOTATION in pod.annotations or (
+        pod.status is not None and pod.status.reason == DEADLINE_EXCEEDED
+    )

@@ -10,7 +10,6 @@ import msgspec
 
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteObject, OrphanDependents
-from scheduler.engine.controllers.kubelet_admission import find_rejection, reject_pod
 from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
@@ -160,13 +159,9 @@ def _save(state: Simulation, write: Admitted) -> list[Event]:
 
 
 def _add_assigned_pod(state: Simulation, pod: Pod, add: Callable[[], list[Event]]) -> list[Event]:
-    """No filter sees a pod with `spec.nodeName`, so it may meet no kubelet, or one that rejects it."""
-    has_kubelet = state.cluster.get("Node", "", pod.node_name) is not None
-    rejection = find_rejection(state, pod, pod.node_name) if has_kubelet else None
+    """Add a pod with `spec.nodeName`. It stays Pending if that node, and so its kubelet, is missing."""
     events = add()
-    if rejection:
-        reject_pod(state, state.pods[pod.key], rejection)
-    elif not has_kubelet:
+    if state.cluster.get("Node", "", pod.node_name) is None:
         patch(state, "Pod", state.pods[pod.key], {"status": {"phase": "Pending"}})
     return events + state.take_emitted()
 

@@ -17,6 +17,7 @@ from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER
 from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.scenario import DRAIN
 from scheduler.engine.state.job_failures import JOB_BACKOFF
+from scheduler.engine.state.resizes import is_resize_answer
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.services.edits.edit_wording import describe_edits, load_drained_nodes
@@ -226,6 +227,8 @@ def _is_side_effect(row: Event) -> bool:
         )
     if row.kind == "ObjectPatched" and kind == "Pod":
         if LEFT_TO_CONTROLLER in get_annotations(row.payload["patch"]) or is_report(row.payload["patch"]):
+            return True
+        if is_resize_answer(row.payload["patch"]):
             return True
         status = row.payload["patch"].get("status") or {}
         reasons = {condition.get("reason") for condition in status.get("conditions") or ()}

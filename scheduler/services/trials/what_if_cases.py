@@ -174,7 +174,7 @@ def _list_assumptions(job: WhatIfJob, state: Simulation, question: Question, res
     lost = filter(None, (state.pod(move.pod) for move in (*result.moves, *result.preempted)))
     if any(needs_copy(state, pod) and not find_pod_operator(pod) for pod in lost):
         yield Assumed.STAND_INS
-    if state.departures.next_us() is not None:
+    if state.departures.next_us() is not None or len(state.active_deadlines):
         yield Assumed.PODS_KEEP_RUNNING
     may_scale = state.settings.get_autoscaling().mode != "off"
     if may_scale and question.autoscaler_inputs.no_autoscaler and detect_autoscalers(state):

@@ -5,6 +5,7 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from scheduler.analysis.workloads.health import describe_replicas, describe_short
+from scheduler.analysis.workloads.pending_resizes import describe_pending_resize
 from scheduler.engine.formatting import count, format_name, list_objects
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.forecast.clauses import describe_effects, name_pods
@@ -91,8 +92,18 @@ def describe_data_loss(table: Table, tense: Tense, limit: int = 1) -> str:
     return f"The emptyDir data of {pods} {tense.inflect('be')} **lost**." if pods else ""
 
 
+def describe_resizes(table: Table, tense: Tense) -> str:
+    """Return the clause about the resizes that a kubelet does not grant, or ""."""
+    if table.unresized[1:]:
+        return f"{count(len(table.unresized), 'pod')} {tense.inflect('be', 2)} left without their new resources"
+    verbs = tense.inflect("be"), tense.inflect("keep")
+    return describe_pending_resize(table.unresized[0], *verbs) if table.unresized else ""
+
+
 def describe_rest(table: Table, tense: Tense) -> str:
     """Return the clause of a table without a group."""
+    if resizes := describe_resizes(table, tense):
+        return resizes
     rows = [row for row in table.rows if row.rank is not Rank.DELETED]
     if not rows and (pods := table.requeued):
         end = "stay" if tense is Tense.CONDITIONAL else "stayed"

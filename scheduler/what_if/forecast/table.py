@@ -23,9 +23,9 @@ from scheduler.analysis.workloads.summaries import (
 )
 from scheduler.analysis.workloads.workload_changes import WorkloadChange
 from scheduler.engine.formatting import join_sentences, list_some
-from scheduler.engine.objects import Node, ObjectKey
+from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.pods import get_pending_resize, is_active, is_node_bound
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.evictions import list_empty_dirs
 from scheduler.engine.state.node_conditions import measure_toleration
@@ -119,6 +119,7 @@ class Table:
     broken_rules: Sequence[BrokenRule] = ()  # the required ones that do not hold at the end
     overdue: Sequence[ObjectKey] = ()  # the rows' owners whose rollouts pass their progress deadlines on the way
     erased: Sequence[ObjectKey] = ()  # the pods whose emptyDir data is lost on drained or deleted nodes
+    unresized: Sequence[Pod] = ()  # those whose new resizes are still pending at the end
 
 
 _tables: WeakKeyDictionary[RunPair, Table] = WeakKeyDictionary()
@@ -141,7 +142,7 @@ def select_effects(pair: RunPair) -> list[Effect]:
 def _build_forecast_table(pair: RunPair) -> Table:
     builder = TableBuilder(pair.without, pair.edited)
     for row in builder.rows.values() if not pair.has_keyed_draws else ():
-        if row.moves and not sum(pods for _, pods in row.moves):
+        if len(dict(row.moves)) > 1 and not sum(pods for _, pods in row.moves):
             row.reason = "This may be chance: each edit redraws the ties."
     builder.add_effects(select_effects(pair), pair.differences, pair.assessment.edited)
     for owner in find_redrawn_owners(pair) & builder.rows.keys():
@@ -304,7 +305,14 @@ class TableBuilder:
         covers = [] if rows or waiting else list_covers(self._old_state, self._state, written)
         broken = list_broken_rules(self._old_state, self._state, self._old, self._new, self.rows)
         overdue = sorted(self._lives.overdue & self.rows.keys())
-        return Table(rows, self._ends, short, stuck, waiting, covers, broken, overdue, self._erased)
+        return Table(
+            rows, self._ends, short, stuck, waiting, covers, broken, overdue, self._erased, self._list_unresized()
+        )
+
+    def _list_unresized(self) -> list[Pod]:
+        changed = (summary for owner, summary in self._new.items() if summary is not self._old.get(owner))
+        pending = (pod for summary in changed for pod in summary.pods if get_pending_resize(pod))
+        return [pod for pod in pending if (was := self._old_state.pod(pod.key)) is None or was.spec != pod.spec]
 
     def _only_changes_owner(self, row: Row) -> bool:
         """Return whether one run lacks the owner, but has all its pods in place, as after `--cascade=orphan`."""

@@ -23,6 +23,7 @@ from scheduler.what_if.forecast.dips import describe_dips, is_serious
 from scheduler.what_if.forecast.headlines import (
     describe_covers,
     describe_data_loss,
+    describe_resizes,
     describe_rest,
     describe_rows,
     order_groups,
@@ -105,7 +106,8 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str, str]:
         if result.verdict == "unknown":
             heading += _name_gates(pair) or _describe_doubt(pair)
         heading += "."
-    clauses += [dip, table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
+    resizes = describe_resizes(table, tense) if has_clauses or result.verdict == "unknown" else ""
+    clauses += [resizes, dip, table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     loss = describe_data_loss(table, tense, _MAX_ERASED)
     return heading, join_sentences(sequel, *list_causes(pair), loss, *caveats, *others), sequel

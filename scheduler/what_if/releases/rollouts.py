@@ -12,6 +12,7 @@ from scheduler.analysis.workloads.summaries import (
 )
 from scheduler.analysis.workloads.workload_changes import list_waiting
 from scheduler.engine.controllers.creation import spec_of
+from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import capitalize, list_some, strip_markup
 from scheduler.engine.objects import (
@@ -25,6 +26,7 @@ from scheduler.what_if.assessment import Assessment, choose_pending, describe_sh
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.checks import judge_release
 from scheduler.what_if.releases.stale_pods import explain_stale_pods
+from scheduler.what_if.releases.starts import explain_defect
 from scheduler.what_if.releases.tools import Tool
 from scheduler.what_if.result import Failure, Result
 from scheduler.what_if.unchecked import judge_later_effects
@@ -57,7 +59,8 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
                 if caveat := judge_obstacle(state, obstacle) or judge_new_webhook(assessment.run, obstacle):
                     yield caveat.attribute(assessment.find_owner(key))
                 else:
-                    assessment.failures[key] = Failure.join("The rollout does not finish.", cause)
+                    defect = explain_defect(workload) if any(map(awaits_image, summary.pods)) else None
+                    assessment.failures[key] = defect or Failure.join("The rollout does not finish.", cause)
     yield from judge_release(assessment, release, tool or Tool())
     for key in assessment.required:
         for rescaling in find_rescalings(before, state, key) if before.cluster.get(*key) else ():

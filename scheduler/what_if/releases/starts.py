@@ -1,6 +1,5 @@
 """Finds the workloads of a release whose pods get a node but would not become ready there."""
 
-import re
 from collections.abc import Iterable, Iterator
 from typing import cast
 
@@ -14,6 +13,7 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.validation.templates import TemplateSpec
+from scheduler.engine.values.images import describe_malformed_image, is_malformed_image
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.known_failures import find_repeated_failure, get_pod_spec
 from scheduler.what_if.releases.contents import Contents
@@ -21,7 +21,6 @@ from scheduler.what_if.releases.references import list_references
 from scheduler.what_if.result import Failure
 
 _NEVER_COMPLETES = "This hook never completes"
-_IMAGE = re.compile(r"([\w.:\[\]-]+/)?[a-z0-9][a-z0-9._/-]*(?<!/)(:\w[\w.-]{0,127})?(@\w+:[0-9a-f]{32,})?", re.ASCII)
 
 
 def judge_starts(assessment: Assessment, contents: Contents) -> Iterator[Caveat]:
@@ -37,8 +36,8 @@ def judge_starts(assessment: Assessment, contents: Contents) -> Iterator[Caveat]
         if key[0] not in MANAGED or not isinstance(workload, Workload) or workload.spec.replicas == 0:
             continue
         spec, owner = get_pod_spec(workload), assessment.find_owner(key)
-        if cause := find_defect(spec):
-            assessment.failures.setdefault(key, Failure.quote("Its pods would not become ready", cause))
+        if defect := explain_defect(workload):
+            assessment.failures.setdefault(key, defect)
         elif failure := find_repeated_failure(assessment.run.before, part, spec):
             cause, is_everywhere = failure
             if is_everywhere and configuration.isdisjoint(found.name for found in list_references(spec)):
@@ -59,12 +58,18 @@ def _list_unproven_gates(state: Simulation, spec: Manifest) -> list[str]:
     return sorted(gates - {found.type for pod in pods for found in list_conditions(pod) if found.status == "True"})
 
 
+def explain_defect(workload: Workload) -> Failure | None:
+    """Return why no kubelet could start a pod of the workload's template, if that is so."""
+    cause = find_defect(get_pod_spec(workload))
+    return Failure.quote("Its pods would not become ready", cause) if cause else None
+
+
 def find_defect(pod_spec: Manifest) -> str:
     """Return why a kubelet could not start a pod with this spec, or ""."""
     spec = read_field(pod_spec, TemplateSpec, TemplateSpec())
     for container in (*spec.init_containers, *spec.containers):
-        if container.image and not _IMAGE.fullmatch(container.image):
-            return f'"{container.image[:200]}" is not a valid image name'
+        if container.image and is_malformed_image(container.image):
+            return describe_malformed_image(container.image)
         own, shared = container.security_context, spec.security_context
         is_root = (shared.run_as_user if own.run_as_user is None else own.run_as_user) == 0
         if is_root and (shared.run_as_non_root if own.run_as_non_root is None else own.run_as_non_root):

@@ -61,7 +61,7 @@ def list_conditions(kube):
         ("sleep 20", {}, {DURATION: "20s", EXIT_CODE: "0"}, "each pod of this Job succeeds after 20s. To change"),
         ("migrate", {}, {DURATION: "5s", EXIT_CODE: "0"}, "succeeds after 5s, whatever its command would do"),
         ("exit 3", {}, {DURATION: "5s", EXIT_CODE: "3"}, "fails with exit code 3 after 5s"),
-        ("exit 3", {"restart": "OnFailure"}, {DURATION: "5s", EXIT_CODE: "3"}, "Podium restarts no containers"),
+        ("exit 3", {"restart": "OnFailure"}, {DURATION: "5s", EXIT_CODE: "3"}, "fails with exit code 3 after 5s"),
         ("while true; do date; done", {}, {EXIT_CODE: "0"}, ""),
         ("sleep 20", {"annotations": {DURATION: "1s"}}, {EXIT_CODE: "0"}, ""),
         ("sleep infinity", {"managedBy": "example.com/other"}, {EXIT_CODE: "0"}, "creates no pods"),
@@ -147,7 +147,7 @@ def test_completed_pods_stay_hold_no_room_and_are_no_problem(kube, admin_client)
 
 
 def test_a_job_that_no_client_has_written_keeps_only_its_counts_and_indexes(kube):
-    job = build_job("sleep 1", annotations={DURATION: "5s"}, activeDeadlineSeconds=1, ttlSecondsAfterFinished=0)
+    job = build_job("sleep 1", annotations={DURATION: "5s"}, ttlSecondsAfterFinished=0)
     services.objects_apply(kube.cluster.pk, [job | {"spec": job["spec"] | INDEXED}])
     kube.run()
     state = store.state_at(kube.cluster.pk)
@@ -224,6 +224,20 @@ def test_a_pod_fails_at_its_own_deadline(kube, script, restart, status):
     kube.create(PODS, {"metadata": {"name": "once"}, "spec": spec})
     wait(kube, 7)
     assert list_statuses(kube) == [status]
+
+
+def test_a_resized_pod_is_ready_and_reports_what_it_holds(kube):
+    kube.create(PODS, build_pod("once", cpu="1"))
+    kube.run()
+    containers = kube.get(f"{PODS}/once")["spec"]["containers"]
+    containers[0]["resources"]["requests"]["cpu"] = "320"
+    require_success(kube.patch(f"{PODS}/once/resize", {"spec": {"containers": containers}}))
+    status = kube.get(f"{PODS}/once")["status"]
+    (container,) = status["containerStatuses"]
+    assert (container["ready"], container["allocatedResources"]["cpu"]) == (True, "1")
+    assert ("PodResizePending", "Infeasible") in [(item["type"], item.get("reason")) for item in status["conditions"]]
+    heading = "The resize of `default/once` would be **infeasible** on `node-0`, and the pod would keep 1 cpu."
+    assert forecast_last(kube.cluster).outcome.heading == heading
 
 
 @pytest.mark.slow

@@ -77,7 +77,8 @@ def test_what_no_column_can_hold_is_stored_all_the_same(manifest):
 
 def test_a_node_may_hold_more_than_a_column_can_count():
     cluster = a_cluster(nodes=1, pods=0, bound=0)
-    objects_apply(cluster.pk, [a_pod(name, memory="8E", nodeName="node-0") for name in ("one", "two")])
+    admitted = {"status": {"phase": "Running", "startTime": "2025-01-01T00:00:00Z"}}
+    objects_apply(cluster.pk, [a_pod(name, memory="8E", nodeName="node-0") | admitted for name in ("one", "two")])
     assert Node.objects.get(cluster=cluster).requested_memory == 2**63 - 1
     assert differences(cluster.pk) == []
 

@@ -25,7 +25,7 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 20
+CHECKPOINT_FORMAT = 21
 """The version of the checkpoint format. The store uses no other, and replays the log instead."""
 
 _READABLE_FORMATS = (4, 5, *range(11, CHECKPOINT_FORMAT + 1))  # the same layout, with fewer fields
@@ -124,6 +124,7 @@ class Checkpoint(msgspec.Struct, array_like=True):
     name_histories: dict[str, int] = {}
     tie_choices: dict[str, TieChoice] = {}
     retired_uids: dict[str, int] = {}
+    active_deadlines: list[tuple[ObjectKey, int]] = []
 
 
 def build_checkpoint(state: Simulation) -> Checkpoint:
@@ -155,6 +156,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         name_histories=state.name_histories,
         tie_choices=state.tie_choices,
         retired_uids=state.retired_uids,
+        active_deadlines=state.active_deadlines.dump(),
     )
 
 
@@ -169,6 +171,7 @@ def restore(data: Checkpoint) -> Simulation:
     state.messages, state.tally = data.messages, Tally.load(data.tally)
     for key, at_us in data.departures.items():
         state.departures.add(key, at_us)
+    state.active_deadlines.load(data.active_deadlines)
     for number, step in data.scenario:
         state.agenda.add(step, number)
     state.agenda.planned = data.planned
