@@ -13,7 +13,6 @@ from scheduler.analysis.causes.evidence import (
 )
 from scheduler.analysis.causes.reasons import CONTAINER_REASONS, KnownReason, Meaning, classify_event
 from scheduler.analysis.causes.reported import (
-    BEFORE_BINDING,
     ReportedReason,
     is_pending,
     list_conditions,
@@ -21,6 +20,12 @@ from scheduler.analysis.causes.reported import (
     read_scheduled_condition,
 )
 from scheduler.analysis.causes.root_causes import Link, Prognosis, Remedy, RootCause, Source
+from scheduler.analysis.causes.starting import (
+    find_failure_event,
+    find_pull_event,
+    has_time_to_start,
+    list_kubelet_events,
+)
 from scheduler.diagnosis.exits import Exit, estimate_loop_start, find_crash, list_exits, list_statuses, trace_exit
 from scheduler.diagnosis.messages import describe_report, trace_message
 from scheduler.diagnosis.node_restarts import trace_node_restart
@@ -53,14 +58,14 @@ def trace_assigned(evidence: Evidence, pod: Pod) -> RootCause:
     if health and is_silent:
         return health.prepend(on_node)
     since_us = find_start_us(pod)
-    events = [event for event in evidence.reports.list_events("Pod", pod) if event.reason not in BEFORE_BINDING]
+    events = list_kubelet_events(evidence, pod)
     cause = _trace_containers(evidence, pod, events)
     if cause is None and (is_pending(pod) or awaits_claim(pod)):
         cause = next(trace_claims(evidence, pod), None) or trace_attachments(evidence, pod)
     cause = (
         cause
         or _trace_sidecar(evidence, pod)
-        or _trace_events(evidence, pod, events, since_us)
+        or _trace_events(evidence, pod, events)
         or _trace_readiness_gates(evidence, pod, since_us)
     )
     if cause is None and health:
@@ -116,27 +121,9 @@ def _trace_crash(
     return replace(cause, since_us=min(loop_us, failure_us)) if loop_us and failure_us else cause
 
 
-def _trace_events(evidence: Evidence, pod: Pod, events: list[ReportedReason], since_us: int | None) -> RootCause | None:
-    """Return the cause in the pod's Events. A retried failure counts once the pod has had time to start."""
-    is_young = evidence.is_recent(since_us, STARTUP_US)
-    failures = [
-        event
-        for event in sorted(events, key=lambda event: -(event.at_us or 0))
-        if classify_event(event.reason).meaning in (Meaning.FAULT, Meaning.RETRY)
-        and (event.is_warning or classify_event(event.reason).advice)
-        and (is_pending(pod) or not event.reason.startswith(("FailedMount", "FailedAttach", "FailedCreate", "Network")))
-    ]
-    for event in sorted(failures, key=lambda event: match_signature(event.message) is None):
-        known = classify_event(event.reason)
-        is_repeated = event.at_us is not None and since_us is not None and event.at_us - since_us > STARTUP_US // 5
-        if (
-            match_signature(event.message)
-            or known.meaning is Meaning.FAULT
-            or not is_young
-            or (is_repeated and is_pending(pod))
-        ):
-            return trace_message(evidence, pod, event, known)
-    return None
+def _trace_events(evidence: Evidence, pod: Pod, events: list[ReportedReason]) -> RootCause | None:
+    event = find_failure_event(evidence, pod, events)
+    return trace_message(evidence, pod, event, classify_event(event.reason)) if event else None
 
 
 def _trace_sidecar(evidence: Evidence, pod: Pod) -> RootCause | None:
@@ -174,8 +161,7 @@ def _trace_silence(evidence: Evidence, pod: Pod, events: list[ReportedReason], s
     """Describe a pod that reports no failure: it is starting if it is young, and otherwise unexplained."""
     owner, age = evidence.find_owner(pod), evidence.describe_age(since_us)
     cause = RootCause("", code="not-ready", subject=owner, progress=Prognosis.UNEXPLAINED)
-    pulling = next((event for event in events if event.reason == "Pulling"), None) if is_pending(pod) else None
-    if evidence.is_recent(since_us, OPERATION_US if pulling else STARTUP_US):
+    if has_time_to_start(evidence, pod, events):
         text = f"Pod `{pod.key}` has been starting on `{pod.node_name}`{age}, and reports no lasting failure."
         return replace(cause, text=text, progress=Prognosis.WAITING).replace_predicate("is starting")
     status = pod.status or PodStatus()
@@ -199,6 +185,7 @@ def _trace_silence(evidence: Evidence, pod: Pod, events: list[ReportedReason], s
             "Check that the kubelet runs, and that it reaches the API server.",
         )
         return replace(cause, text=text, advice=advice, subject=subject).replace_predicate("does not start pods")
+    pulling = find_pull_event(pod, events)
     last = f" Its last Event is {quote(pulling)}" if pulling else " No Event says why; Events expire after an hour."
     text = f"Pod `{pod.key}` has not started on `{pod.node_name}`{age}.{last}"
     advice = "Look in the kubelet's log for this pod: volumes, the pod network and image pulls come before containers."

@@ -6,47 +6,40 @@ from itertools import starmap
 
 from msgspec.structs import replace
 
-from scheduler.analysis.causes.evidence import REACTION_US, Evidence, get_created_us
-from scheduler.analysis.causes.reported import list_conditions
+from scheduler.analysis.causes.evidence import Evidence, get_created_us
 from scheduler.analysis.causes.root_causes import Prognosis
 from scheduler.analysis.playing.expansion import start_controllers
+from scheduler.analysis.playing.holds import find_stuck_workloads, has_just_changed, is_backing_off
 from scheduler.analysis.playing.preparation import Preparation, prepare_object
+from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.analysis.workloads.health import Health
-from scheduler.analysis.workloads.summaries import WorkloadSummary, is_controllable
+from scheduler.analysis.workloads.summaries import WorkloadSummary, is_controllable, summarize_workloads
 from scheduler.diagnosis.creation import trace_inaction
-from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.retries import has_recent_change
 from scheduler.diagnosis.rollouts import count_outdated
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import AdvanceClock
-from scheduler.engine.controllers.kubelet import mark_ready
-from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.commands import AdvanceClock, Resume
+from scheduler.engine.controllers.resumption import list_resumed_pods
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pod_status import is_from_cluster
-from scheduler.engine.objects.pods import DELETION_CAUSE, is_active, is_stopping
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.driver import is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state import objects
-from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.families import get_families
+from scheduler.engine.state.families import find_pod_owners, get_families
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.work import Work
-
-_STARTED = {"status": {"phase": "Running", "containerStatuses": None, "initContainerStatuses": None}}
 
 
 @dataclass(frozen=True, slots=True)
 class Motion:
-    """A real cluster's pods that are about to stop or to become ready, and the workloads that have just changed.
+    """What is under way in a real cluster, and the workloads that have just changed.
 
     `controllable` are the workloads whose controllers may react, and `behind` those where one has yet to.
     `queue` has the Pending pods, oldest first: pods that are retried together keep their order.
     """
 
-    stopping: list[Pod]
-    starting: list[Pod]
+    resumption: Resume
     changing: list[WorkloadSummary]
     controllable: list[WorkloadSummary]
     behind: list[ObjectKey]
@@ -59,14 +52,7 @@ class Motion:
             state.handle(AdvanceClock(self.now_us))
         if self.changing:
             self._start_controllers(state)
-        for pod in _list_remaining(state, self.stopping):
-            objects.patch(state, "Pod", pod, {"metadata": {"annotations": {DELETION_CAUSE: ""}}})
-        for pod in _list_remaining(state, self.starting):
-            objects.patch(state, "Pod", pod, _STARTED)
-            if state.settings.controllers:
-                state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
-            else:
-                mark_ready(state, state.pods[pod.key])
+        state.handle(self.resumption)
         for lead_us, pod in enumerate(reversed(self.queue), 1):
             if (queued := state.queue.get_queued(pod.key)) and queued.place == ACTIVE and not queued.entry.attempts:
                 state.queue.put(queued.pod, replace(queued.entry, timestamp_us=state.start_us - lead_us), ACTIVE)
@@ -84,20 +70,15 @@ class Motion:
             state.work.reconciles.mark(key, state.now_us + state.settings.controller_us)
 
 
-def _list_remaining(state: Simulation, pods: list[Pod]) -> list[Pod]:
-    """Leave out the pods that a timer or a controller has deleted since the fork."""
-    return [pod for pod in pods if pod.key in state.pods]
-
-
 def find_motion(evidence: Evidence, state: Simulation, pending: list[Pod]) -> Motion | None:
     """Return what is under way beside the `pending` pods. What is overdue, or reports a failure, is not."""
     queue = sorted(filter(is_from_cluster, pending), key=lambda pod: (get_created_us(pod) or 0, pod.key))
-    stopping = [pod for pod in evidence.terminating if not is_stopping(pod) and _is_on_its_way(evidence, pod)]
-    unready = (pod for pod in state.cluster.select("Pod", needs_diagnosis) if pod.node_name and is_active(pod))
-    starting = [pod for pod in unready if is_from_cluster(pod) and _is_on_its_way(evidence, pod)]
+    resumption = find_resumption(state, evidence.now_us)
+    stopping = {key: uid for key, uid in resumption.stopping.items() if _is_on_its_way(evidence, state.pods[key])}
+    resumption = replace(resumption, stopping=stopping)  # a long grace period is a cause of its own
     retried = [pod for pod in queue if _is_on_its_way(evidence, pod)] if has_recent_change(evidence, queue) else []
     behind = [key for key, summary in evidence.workloads.items() if _is_behind(evidence, summary)]
-    owners = {*behind, *map(evidence.find_owner, (*stopping, *starting, *retried))}
+    owners = {*behind, *map(evidence.find_owner, (*list_resumed_pods(state, resumption), *retried))}
     changing = [summary for summary in evidence.workloads.values() if _is_changing(evidence, summary, owners)]
     changing = [summary for summary in changing if _acts_like_real_controller(evidence, summary)]
     has_timers = len(state.node_timers.stops) or len(state.work.readying) or is_controller_due(state, SECOND_US)
@@ -105,7 +86,7 @@ def find_motion(evidence: Evidence, state: Simulation, pending: list[Pod]) -> Mo
         return None
     summaries = evidence.workloads.values() if changing else ()
     controllable = [summary for summary in summaries if _acts_like_real_controller(evidence, summary)]
-    return Motion(stopping, starting, changing, controllable, behind, queue, evidence.now_us)
+    return Motion(resumption, changing, controllable, behind, queue, evidence.now_us)
 
 
 def _is_on_its_way(evidence: Evidence, pod: Pod) -> bool:
@@ -119,27 +100,35 @@ def _is_behind(evidence: Evidence, summary: WorkloadSummary) -> bool:
     return inaction is not None and inaction.progress is Prognosis.UNEXPLAINED
 
 
+def list_unfinished_workloads(state: Simulation, resumption: Resume) -> list[WorkloadSummary]:
+    """Return a real cluster's workloads whose controllers still have work, or get it from what is under way."""
+    owners, families = find_pod_owners(state, list_resumed_pods(state, resumption)), get_families(state).by_owner
+    unfinished = [
+        summary
+        for key, summary in summarize_workloads(state).items()
+        if summary.members and (key in owners or (summary.has_status and _is_real(summary) and _is_unfinished(summary)))
+        if not (summary.omitted or summary.is_too_large) and families[key].recall(is_controllable)
+    ]
+    stuck = find_stuck_workloads(state) if unfinished else ()
+    return [summary for summary in unfinished if summary.key not in stuck]
+
+
+def _is_real(summary: WorkloadSummary) -> bool:
+    return any(member.metadata.generation for member in summary.members.values())
+
+
 def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[ObjectKey]) -> bool:
-    """Return whether its pods come and go, or it is incomplete or rolling out, and has a new pod."""
-    if summary.key in owners or _is_backing_off(summary):
+    """Return whether its pods come and go, or it is incomplete or rolling out, and has just changed."""
+    if summary.key in owners or is_backing_off(summary):
         return True
+    return _is_unfinished(summary) and any(map(is_from_cluster, summary.pods)) and has_just_changed(evidence, summary)
+
+
+def _is_unfinished(summary: WorkloadSummary) -> bool:
+    """Return whether the workload lacks ready pods, has too many pods, or is rolling out."""
     workloads = ((key, member) for key, member in summary.members.items() if isinstance(member, Workload))
-    if (
-        summary.health is Health.WHOLE
-        and len(summary.pods) <= summary.desired
-        and not any(starmap(count_outdated, workloads))
-    ):
-        return False
-    pods = list(filter(is_from_cluster, summary.pods))
-    ready = (pod for pod in pods if is_ready(evidence.state, pod))
-    times = [*map(get_created_us, pods), *(condition.at_us for pod in ready for condition in list_conditions(pod))]
-    return any(evidence.is_recent(at_us, REACTION_US) for at_us in times)
-
-
-def _is_backing_off(summary: WorkloadSummary) -> bool:
-    """Return whether a real Job lacks a pod after a failure. Its controller waits before it creates the next."""
-    jobs = (member for key, member in summary.members.items() if key[0] == "Job" and summary.missing)
-    return any(job.metadata.generation and read_status_count(status_of(job), "failed") for job in jobs)
+    has_wrong_count = summary.health is not Health.WHOLE or len(summary.pods) > summary.desired
+    return has_wrong_count or any(starmap(count_outdated, workloads))
 
 
 def _acts_like_real_controller(evidence: Evidence, summary: WorkloadSummary) -> bool:
@@ -147,7 +136,7 @@ def _acts_like_real_controller(evidence: Evidence, summary: WorkloadSummary) -> 
     family = get_families(evidence.state).by_owner[summary.key]
     if not summary.members or summary.is_too_large or not family.recall(is_controllable):
         return False
-    if not (summary.pods or summary.key in evidence.inactive or _is_backing_off(summary)):
+    if not (summary.pods or summary.key in evidence.inactive or is_backing_off(summary)):
         return False
     inaction = trace_inaction(evidence, summary)
     return not (evidence.reports.list_creation_failures(summary) or (inaction and inaction.progress is Prognosis.STUCK))

@@ -5,12 +5,14 @@ from scheduler.analysis.workloads.summaries import summarize_workloads
 from scheduler.diagnosis.clusters import diagnose_cluster
 from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.problems import ProblemFinder
+from scheduler.engine.controllers.resumption import list_resumed_pods
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.families import find_pod_owners
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.run import Progress
@@ -24,6 +26,8 @@ def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | 
         return Unsimulated()
     finder, settled = ProblemFinder(snapshot, steps=max_steps), summarize_workloads(baseline.state)
     pods, workloads, faults = set[str](), set[ObjectKey](), dict[ObjectKey, str]()
+    resumed = find_pod_owners(snapshot, list_resumed_pods(snapshot, baseline.resumption))
+    resumed -= baseline.stuck if resumed else set()
     symptoms = (
         symptom for finding in diagnose_cluster(finder, with_notes=False).findings for symptom in finding.symptoms
     )
@@ -32,7 +36,7 @@ def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | 
         is_reported = symptom.problem and symptom.problem.diagnosis.reported
         pods |= {pod.key for pod in placed if is_reported or is_from_cluster(pod)}
         old, new = finder.evidence.workloads.get(symptom.subject), settled.get(symptom.subject)
-        if old and new and {pod.uid for pod in old.pods} != {pod.uid for pod in new.pods}:
+        if old and new and old.key not in resumed and {pod.uid for pod in old.pods} != {pod.uid for pod in new.pods}:
             is_real = any(member.metadata.generation for member in old.members.values())
             is_explained = symptom.problem and symptom.problem.diagnosis.root_causes
             if is_real and (is_explained or not is_expandable(snapshot, old)):

@@ -110,6 +110,22 @@ class CompleteDeletions(_Command, tag="complete-deletions", frozen=True):
     """Deletes what deleted owners have left, and recreates the pods of operators. Needs controllers."""
 
 
+class Resume(_Command, tag="resume", frozen=True):
+    """Goes on with what was under way in a real cluster. It skips what has a timer, or has been edited since.
+
+    Each pod is given by `namespace/name`, with its UID. `evictions` also has the time at which its toleration of its
+    node's taints ends. `orphans` are the pods of nodes that are gone. `changed_nodes` have just gone down or come back,
+    and Karpenter drains the `deleted_nodes`.
+    """
+
+    starting: dict[str, str] = {}
+    stopping: dict[str, str] = {}
+    evictions: dict[str, tuple[str, int]] = {}
+    orphans: dict[str, str] = {}
+    changed_nodes: tuple[str, ...] = ()
+    deleted_nodes: tuple[str, ...] = ()
+
+
 class PopPod(_Command, tag="pop", frozen=True):
     """Pops the next pod from the queue and opens a scheduling cycle.
 
@@ -222,6 +238,7 @@ Command = (
     | InitializeObjects
     | DrainNodes
     | CompleteDeletions
+    | Resume
     | PopPod
     | ReachPhase
     | FinishCycle

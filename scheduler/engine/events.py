@@ -312,6 +312,13 @@ class BindingAwaited(_Payload, tag="BindingAwaited", frozen=True):
     due_us: int | None = None
 
 
+class StartAwaited(_Payload, tag="StartAwaited", frozen=True):
+    """A pod that was starting at the import will be ready at `due_us`."""
+
+    pod: str
+    due_us: int
+
+
 class EvictionPlanned(_Payload, tag="EvictionPlanned", frozen=True):
     """A pod's toleration of its node's NoExecute taints ends at `due_us`. None cancels its eviction.
 
@@ -470,6 +477,7 @@ EventPayload = (
     | ReconcilePlanned
     | ReconcilesSkipped
     | BindingAwaited
+    | StartAwaited
     | EvictionPlanned
     | NodeCheckPlanned
     | NodesChecked
@@ -503,6 +511,11 @@ class Event(msgspec.Struct, frozen=True):
         return type(self.happening).__struct_config__.tag  # type: ignore[return-value]
 
 
+_POD_EVENTS = (
+    PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated, EvictionPlanned, BindingAwaited, StartAwaited,
+)  # fmt: skip
+
+
 def get_subject_key(happening: EventPayload) -> str:
     """Return the key of the object that an event concerns, such as `Pod/default/web` or `Node//n1`, or
     "" if there is none.
@@ -511,9 +524,7 @@ def get_subject_key(happening: EventPayload) -> str:
         return "/".join(key_of(happening.object_kind, happening.manifest))
     if isinstance(happening, (ObjectPatched, ObjectDeleted, Reconciled, ReconcilePlanned, EventRecorded)):
         return f"{happening.object_kind}/{happening.namespace}/{happening.name}"
-    if isinstance(
-        happening, (PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated, EvictionPlanned, BindingAwaited)
-    ):
+    if isinstance(happening, _POD_EVENTS):
         return f"Pod/{happening.pod}"
     return ""
 
@@ -525,11 +536,14 @@ def parse_subject_key(text: str) -> ObjectKey:
 
 
 def read_termination(patch: dict[str, Any] | None) -> tuple[str, str] | None:
-    """Return the `cause` and `by` of an `ObjectPatched` event's patch that makes an object Terminating, or None."""
+    """Return the `cause` and `by` of an `ObjectPatched` event's patch that makes an object Terminating, or None.
+
+    The patch that resumes a real cluster's deletion has no `by`, and gives None.
+    """
     annotations = ((patch or {}).get("metadata") or {}).get("annotations") or {}
-    if annotations.get(DELETION_CAUSE) is None:
+    if annotations.get(DELETION_CAUSE) is None or DELETED_BY not in annotations:
         return None
-    return annotations[DELETION_CAUSE], annotations.get(DELETED_BY) or ""
+    return annotations[DELETION_CAUSE], annotations[DELETED_BY] or ""
 
 
 def read_final_phase(patch: dict[str, Any] | None) -> str:

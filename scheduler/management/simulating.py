@@ -21,6 +21,7 @@ from scheduler.analysis.playing.expansion import (
 )
 from scheduler.analysis.playing.operators import plan_unapplied
 from scheduler.analysis.playing.preparation import Preparation, prepare_object
+from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.analysis.playing.settling import Ending
 from scheduler.analysis.room.partial_gangs import GANG_REASON, list_partial_gangs
 from scheduler.analysis.workloads.summaries import (
@@ -31,11 +32,13 @@ from scheduler.analysis.workloads.summaries import (
     summarize_workloads,
 )
 from scheduler.diagnosis.failures import list_rejected
+from scheduler.diagnosis.motion import list_unfinished_workloads
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome
-from scheduler.engine.clock import LATEST_US, SECOND_US
+from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time
 from scheduler.engine.cluster.pod_groups import get_group
-from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario
+from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario, Resume
 from scheduler.engine.controllers.creation import MAX_PODS
+from scheduler.engine.controllers.resumption import NOTHING, would_set_timers
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.formatting import strip_markup
@@ -92,6 +95,8 @@ class Run:
     positions: dict[ObjectKey, int] = field(default_factory=dict)  # how many pending pods precede each owner
     held: dict[str, str] = field(default_factory=dict)  # for each bound pod of a gang that cannot start, why not
     input_settings: Settings = SETTINGS
+    resumption: Resume = NOTHING
+    unfinished: list[WorkloadSummary] = field(default_factory=list)  # a real cluster's workloads that go on
 
     @property
     def is_cut_short(self) -> bool:
@@ -258,7 +263,12 @@ def prepare(
         has_operators = any(map(find_pod_operator, simulation.pods.values()))
         has_workloads = any(kind in kinds or simulation.objects(kind) for kind in (*MANAGED, "CronJob"))
         run.runs_controllers = workloads and (has_workloads or has_operators)
-    has_pending = run.arriving or any(map(is_pending, simulation.pods.values()))
+    has_pending = (
+        run.arriving
+        or would_set_timers(simulation, run.resumption)
+        or run.unfinished
+        or any(map(is_pending, simulation.pods.values()))
+    )
     if not (allow_idle or has_pending) and scenario is None and not run.report_workloads():
         raise build_idle_error(given, simulation, run.forbidden.values())
     simulation.observe = run.journal.record
@@ -266,18 +276,21 @@ def prepare(
 
 
 def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
-    """Run admission on the unapplied objects, recording its rejections and the workloads that need pods.
+    """Run admission on the unapplied objects. Record its rejections, what is under way, and the workloads to run.
 
-    Both depend on the pending pods, which have not been added yet, so they are computed in a dry run.
+    These depend on the pending pods, which have not been added yet, so they are computed in a dry run.
     """
     simulation, keys = run.simulation, given.list_unapplied()
     run.unapplied = set(keys)
     add_stand_ins(simulation)
+    run.resumption = find_resumption(simulation, parse_time(given.settings.get_coverage().read_at) or 0)
     if any(simulation.objects(kind) for kind in (*WORKLOAD_KINDS, "ResourceQuota", "LimitRange")):
         complete = DryRun(simulation, [AddObject("Pod", manifest) for manifest in run.arriving.values()]).after
         forbidden = initialize_unapplied(complete, keys)
         expandable = {one.key for one in find_expandable(complete)} if workloads else set()
         simulation.unseen_quota_usage = complete.unseen_quota_usage
+        unfinished = list_unfinished_workloads(complete, run.resumption) if workloads else ()
+        run.unfinished = [summary for summary in unfinished if summary.key not in expandable]
     else:
         forbidden, expandable = {}, set()
     for key, error in forbidden.items():
@@ -343,6 +356,7 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
     simulation, early = run.simulation, _find_early_members(run.arriving)
     is_in_order = not together and not run.runs_controllers
     workloads = _group_by_position(run) if is_in_order else {}
+    simulation.handle(Resume(stopping=run.resumption.stopping))  # the rest needs controllers, and those need all pods
     for position, (key, manifest) in enumerate(run.arriving.items()):
         yield from _expand_in_order(run, workloads.get(position, []), end_us)
         arrival_us = simulation.now_us + gap_us
@@ -365,6 +379,11 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
             yield from _expand_in_order(run, workloads.get(len(run.arriving), []), end_us)
         else:
             expand_workloads(simulation, run.workloads)
+        if run.unfinished and not run.runs_controllers:
+            pods = (simulation.pod(pod.key) for workload in run.unfinished for pod in workload.pods)
+            Preparation(simulation, partial(prepare_object, simulation), filter(None, pods))
+            expand_more_workloads(simulation, run.unfinished)
+        simulation.handle(run.resumption)
     if end_us == LATEST_US:
         run.ending = Ending(simulation)
     yield run.ending.find_next_us if run.ending else partial(_wait_for_timers, end_us)
@@ -414,8 +433,8 @@ def _add_pod(run: Run, manifest: Manifest) -> None:
 
 
 def _list_controllable(run: Run) -> list[WorkloadSummary]:
-    """Return the workloads that react to a scenario: all but those that it leaves alone and that lack pods already."""
-    wanted = run.scripted_objects | {workload.key for workload in run.workloads}
+    """Return the workloads that react to a scenario: all but the stuck ones that it leaves alone."""
+    wanted = run.scripted_objects | {workload.key for workload in (*run.workloads, *run.unfinished)}
     return [
         workload
         for workload in summarize_workloads(run.simulation).values()
@@ -438,11 +457,11 @@ def _collect_refusals(run: Run) -> None:
 
 
 def _collect_workloads(run: Run) -> None:
-    """Add the workloads that the scenario has affected to those that are reported, and note their new pods."""
+    """Add the workloads that have changed to those that are reported, and note their new pods."""
     journal = run.journal
     known = {workload.key for workload in run.workloads}
     summaries = summarize_workloads(run.simulation)
-    for key, workload in summaries.items() if run.runs_controllers else ():
+    for key, workload in summaries.items() if run.runs_controllers or run.unfinished else ():
         has_new_pods = any(pod.key in journal.nodes and pod.key not in run.arriving for pod in workload.pods)
         stored = run.simulation.cluster.get(*key)
         has_job_failures = stored is not None and JOB_BACKOFF in stored.annotations

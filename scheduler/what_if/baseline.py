@@ -13,7 +13,9 @@ from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.causes.reported import ReportIndex
 from scheduler.analysis.caveats.records import Caveat, Level, format_title, list_texts
 from scheduler.analysis.playing.due_bindings import find_due_bindings
+from scheduler.analysis.playing.holds import find_stuck_workloads
 from scheduler.analysis.playing.preparation import Preparation
+from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.analysis.room.partial_gangs import PartialGang, list_partial_gangs
 from scheduler.analysis.workloads.availability import CoveringBudget, measure_budget
 from scheduler.analysis.workloads.summaries import (
@@ -21,10 +23,12 @@ from scheduler.analysis.workloads.summaries import (
     count_all_replicas,
     find_controller,
     find_pod_controller,
+    find_top_owner,
     summarize_workloads,
 )
+from scheduler.analysis.workloads.withdrawn_pods import would_fit
 from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
-from scheduler.engine.commands import CancelScenario, CompleteDeletions, UpdateObject
+from scheduler.engine.commands import CancelScenario, CompleteDeletions, Resume, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, is_described, is_unsupported
 from scheduler.engine.formatting import count, join_words, list_some, strip_markup
@@ -132,6 +136,15 @@ class Baseline:
         return run
 
     @cached_property
+    def resumption(self) -> Resume:
+        return find_resumption(self.source)
+
+    @cached_property
+    def stuck(self) -> set[ObjectKey]:
+        """The top-level owners that Run would hold. Here their controllers act, and the result is doubted."""
+        return set(find_stuck_workloads(self.source))
+
+    @cached_property
     def _known_failures(self) -> KnownFailures:
         return KnownFailures(self.source)
 
@@ -197,7 +210,7 @@ class Baseline:
         if len(state.pods) + sum(_get_replicas(one) for one in state.objects("Deployment")) / 2 > LARGE_PODS:
             settings = replace(settings, cycle_us=0)
         run.configure(settings)
-        run.apply([CompleteDeletions()])
+        run.apply([CompleteDeletions(), self.resumption])
 
     def _amend(self, edits: Sequence[ClusterEdit]) -> None:
         """Make a fix's edits, and settle again. Raises PodiumError if one does not fit the cluster."""
@@ -256,6 +269,7 @@ class Baseline:
     def _compare_reports(self) -> None:
         """Note the workloads whose pods the cluster does not create or schedule, although Podium does."""
         source, state, run, reports = self.source, self.state, self.run, self._reports
+        has_freed_room = any(deletion.cause != "preempted" for deletion in run.deleted.values())
         for key in run.bound:
             pod = source.pod(key)
             if (
@@ -264,6 +278,7 @@ class Baseline:
                 and source.cluster.get("Node", "", run.bound[key])
                 and reports.find_scheduling_failure(pod)
                 and not self._awaits_binding(pod)
+                and (not has_freed_room or would_fit(source, pod))
             ):
                 top = find_pod_controller(state, pod)
                 self.disputed.add(top)
@@ -275,6 +290,7 @@ class Baseline:
                 owner
                 and isinstance(workload, Workload)
                 and (message := _find_creation_failure(reports, owner, workload))
+                and find_top_owner(source, owner) in self.stuck
             ):
                 text = f"The cluster refuses its pods, but Podium does not: {message}"
                 self.workload_caveats[find_controller(state, owner)] = Caveat.unknown("disputed-creation", text)

@@ -75,6 +75,24 @@ def shorten_quota_message(text: str) -> str:
     return text.replace(message, f"exceeded quota: {quota.name} ({amounts})")
 
 
+def has_obstacle_gone(state: SimulationState, namespace: str, message: str) -> bool:
+    """Return whether the object that a reported refusal misses exists by now, or its quota has room for the request."""
+    if exceeded := parse_exceeded_quota(message):
+        quota = state.cluster.get("ResourceQuota", namespace, exceeded.name)
+        return isinstance(quota, ResourceQuota) and _has_room(quota, read_quantities(exceeded.requested))
+    named = ((kind, match[1]) for kind, pattern in _MISSING.items() if (match := pattern.search(message)))
+    return any(state.cluster.get(kind, namespace if kind == "ServiceAccount" else "", name) for kind, name in named)
+
+
+def _has_room(quota: ResourceQuota, requested: ResourceList) -> bool:
+    meter = Quota(quota)
+    hard, used = meter.hard, meter.reported
+    limited = requested.keys() & hard.keys()
+    return limited <= used.keys() and all(
+        parse(used[one]) + parse(requested[one]) <= parse(hard[one]) for one in limited
+    )
+
+
 def find_admission_parties(state: SimulationState, namespace: str, rejection: Rejected) -> list[Party]:
     """Return the objects behind a simulated or reported rejection in `namespace`, most important first.
 

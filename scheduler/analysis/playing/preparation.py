@@ -19,6 +19,7 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES, assign_ident
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers import injection
+from scheduler.engine.controllers.deployments import iterate_missing_replica_sets
 from scheduler.engine.controllers.volumes import build_binding_patches
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, Workload
@@ -26,9 +27,11 @@ from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
+from scheduler.engine.state.families import get_families
 from scheduler.engine.state.listing import is_listed, is_missing
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.policies import UNSEEN_USAGE, Policies
+from scheduler.engine.validation import validate
 
 RESTORED = "podium.dev/restored"
 """Marks a PriorityClass that the input lacks, and that was rebuilt from its pods."""
@@ -140,6 +143,18 @@ def choose_samples(pods: Iterable[Pod]) -> dict[ObjectKey, Pod]:
         if owner and (is_typical or owner not in samples):
             samples[owner] = pod
     return samples
+
+
+def list_missing_replica_sets(state: Simulation) -> list[Manifest]:
+    """Return the ReplicaSet of each Deployment whose pods all have one that the input lacks."""
+    manifests: list[Manifest] = []
+    for key, family in get_families(state).by_owner.items():
+        if key[0] != "Deployment" or len(family.members) != 1 or not family.pods:
+            continue
+        if isinstance(workload := family.members.get(key), Workload) and workload.spec.template:
+            missing = list(iterate_missing_replica_sets(state, key, workload, family.pods))
+            manifests += missing if len(missing) == 1 and not validate("ReplicaSet", missing[0]) else ()
+    return manifests
 
 
 def prepare_object(state: Simulation, action: PreparingAction, key: ObjectKey, body: Manifest) -> list[Event]:

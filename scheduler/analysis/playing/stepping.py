@@ -5,18 +5,28 @@ from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.caveats.records import Caveat
-from scheduler.analysis.playing.expansion import is_expandable
-from scheduler.analysis.playing.preparation import Preparation, PreparingAction, prepare_object
+from scheduler.analysis.playing.holds import Hold, build_hold, find_stuck_workloads, has_reported_refusal
+from scheduler.analysis.playing.preparation import (
+    Preparation,
+    PreparingAction,
+    list_missing_replica_sets,
+    prepare_object,
+)
 from scheduler.analysis.playing.quiet_families import list_quiet_owners, note_quiet_owners, survey_families
+from scheduler.analysis.playing.resumption import find_resumption, may_have_resumption
 from scheduler.analysis.playing.settling import Ending, Failures
 from scheduler.analysis.playing.visible_events import is_visible
-from scheduler.analysis.workloads.summaries import WorkloadSummary, is_controllable, summarize_workloads
-from scheduler.engine.commands import AdvanceClock
+from scheduler.analysis.workloads.summaries import (
+    is_controllable,
+    summarize_workload,
+    summarize_workloads,
+)
+from scheduler.engine.commands import AdvanceClock, Resume
 from scheduler.engine.controllers.deletions import has_incomplete_deletions
 from scheduler.engine.controllers.handlers import SCAN_US
 from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.resting import list_resting_workloads, note_resting_workloads
-from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.controllers.resumption import NOTHING, would_set_timers
 from scheduler.engine.events import (
     Event,
     ObjectAdded,
@@ -27,7 +37,7 @@ from scheduler.engine.events import (
     Reconciled,
     ReconcilePlanned,
 )
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest, namespace_of
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import iterate_due
@@ -37,29 +47,27 @@ from scheduler.engine.state.disruption import sync_all_budgets
 from scheduler.engine.state.drain_retries import list_unblocked_drains
 from scheduler.engine.state.families import Family, get_families
 from scheduler.engine.state.listing import omits_nodes
-from scheduler.engine.state.owners import MANAGED
-from scheduler.engine.state.policy_rulings import BINDING, POLICY
+from scheduler.engine.state.owners import MANAGED, guess_deployment
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 _MAX_QUIET_EVENTS = 20_000
-_POD_COUNTS = ("replicas", "active", "currentNumberScheduled")
 _OBJECT_EVENTS = (ObjectAdded, ObjectUpdated, ObjectPatched, ObjectDeleted)
 
 
 class SnapshotFacts(NamedTuple):
     """What a snapshot shows of the real controllers, which edits may have hidden since.
 
-    `stuck` has the workloads that they could not complete, each with what an edit might change. A simulated controller
-    may lack the cause, such as a webhook, and would then seem to fix them. `changes` are those of a `Preparation`.
-    `workloads` has the keys of all its top-level owners, and `pending` those of its queued pods.
+    `stuck` has the workloads to hold. `changes` are those of a `Preparation`.
+    `workloads` has the members of all its top-level owners, and `pending` the keys of its queued pods.
     `doubts` says, by workload, why its new pods may differ from the real ones.
     """
 
-    stuck: Mapping[ObjectKey, object] = {}
+    stuck: Mapping[ObjectKey, Hold] = {}
     changes: Sequence[tuple[PreparingAction, ObjectKey, Manifest]] = ()
-    workloads: Container[ObjectKey] = ()
+    workloads: Mapping[ObjectKey, object] = {}
     pending: Container[str] = ()
     doubts: Mapping[ObjectKey, Caveat] = {}
+    resumption: Resume = NOTHING
 
 
 class PreparedSnapshot(NamedTuple):
@@ -69,6 +77,8 @@ class PreparedSnapshot(NamedTuple):
     doubts: dict[ObjectKey, Caveat]
     resting: list[ObjectKey]
     quiet: list[ObjectKey]
+    stuck: dict[ObjectKey, str]
+    resumption: Resume
 
 
 LoadFacts = Callable[[Simulation], SnapshotFacts]
@@ -114,10 +124,14 @@ def is_at_end(state: Simulation, failures: Failures | None) -> bool:
 
 
 def needs_controllers(state: Simulation, load_facts: LoadFacts) -> bool:
-    """Return whether the controllers are off, the scheduler has nothing to do, and one of them has."""
-    if state.settings.controllers or state.can_schedule:
+    """Return whether the scheduler has nothing to do, and a controller that is off or held has."""
+    if state.can_schedule:
         return False
+    if state.settings.controllers:
+        return bool(_list_released(state, load_facts))
     if has_incomplete_deletions(state) or _awaits_autoscaler(state, load_facts):
+        return True
+    if may_have_resumption(state) and would_set_timers(state, load_facts(state).resumption):
         return True
     has_workloads = any(state.cluster.objects.get(kind) for kind in MANAGED)
     return bool(state.node_timers.drains.blocked or has_workloads) and _have_work(state, load_facts(state))
@@ -142,9 +156,7 @@ class ControllerStarter:
         self._load_facts, self._is_checked = load_facts, False
 
     def follow_step(self, state: Simulation, events: Iterable[Event]) -> list[Event]:
-        if state.settings.controllers:
-            return []
-        if may_concern_controllers(events):
+        if not state.settings.controllers and may_concern_controllers(events):
             self._is_checked = False
         if self._is_checked or state.can_schedule:
             return []
@@ -153,9 +165,13 @@ class ControllerStarter:
 
 
 def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[Event]:
-    """Switch the controllers on if the state `needs_controllers`, and return the events."""
+    """Switch the controllers on or release held ones, if the state `needs_controllers`. Return the events."""
     if not needs_controllers(state, load_facts):
         return []
+    if state.settings.controllers:
+        for key in _list_released(state, load_facts):
+            state.emit(ReconcilePlanned(*key, state.now_us + max(state.settings.controller_us, 1)))
+        return state.take_emitted()
     return force_controllers(state, load_facts, wakes_autoscalers=_awaits_autoscaler(state, load_facts))
 
 
@@ -206,12 +222,27 @@ def _list_held(state: Simulation, facts: SnapshotFacts, among: Iterable[Family] 
     """Return the workloads of these families, or of all, that their controllers must leave alone until they change."""
     held: list[ObjectKey] = []
     summaries = summarize_workloads(state)
+    restored = {guess_deployment(key) for action, key, _ in facts.changes if action == "add"}
     for family in get_families(state).by_owner.values() if among is None else among:
         if summary := summaries.get(key := family.key):
-            is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
-            if is_still_stuck or summary.is_too_large or not family.recall(is_controllable):
+            hold = facts.stuck.get(key)
+            is_still_stuck = hold and hold.is_untouched(summary) and not hold.has_other_obstacles(state)
+            is_released = key in restored or summary.members != facts.workloads.get(key)
+            can_act = family.recall(is_controllable) or (is_released and summary.has_template)
+            if is_still_stuck or summary.is_too_large or not can_act:
                 held += summary.members
     return held
+
+
+def _list_released(state: Simulation, load_facts: LoadFacts) -> list[ObjectKey]:
+    """Return the workloads that running controllers still hold, although an edit has changed what refused them."""
+    released: list[ObjectKey] = []
+    for key, hold in load_facts(state).stuck.items() if has_reported_refusal(state) else ():
+        members = [member for member in hold.members if member[0] in MANAGED]
+        is_due = any(state.work.reconciles.get_due_us(member) is not None for member in members)
+        if not is_due and hold.has_other_obstacles(state) and hold.is_untouched(summarize_workload(state, key)):
+            released += members
+    return released
 
 
 def _list_unplaceable(state: Simulation) -> list[ObjectKey]:
@@ -265,6 +296,7 @@ def _switch_on(
     for key in summarize_workloads(state) if facts.changes else ():
         if key not in facts.workloads:
             inherit_sidecars(state, key)
+    events += state.handle(facts.resumption)
     for key in sorted(held):
         state.emit(Reconciled(*key))  # takes it off the work queue until it changes
     return events + state.take_emitted()
@@ -279,13 +311,13 @@ def _has_undeclared_autoscaler(state: Simulation) -> bool:
 
 def examine_snapshot(snapshot: Simulation, prepared: PreparedSnapshot | None = None) -> SnapshotFacts:
     """Pass `prepared` if it is at hand."""
-    summaries = summarize_workloads(snapshot).items()
-    stuck = {key: _read_inputs(snapshot, summary) for key, summary in summaries if _is_stuck(snapshot, summary)}
-    changes, doubts, resting, quiet = prepared or prepare_snapshot(snapshot)
-    note_resting_workloads(snapshot, resting)
-    note_quiet_owners(snapshot, quiet)
+    prepared, summaries = prepared or prepare_snapshot(snapshot), summarize_workloads(snapshot)
+    stuck = {key: build_hold(snapshot, summaries[key], refusal) for key, refusal in prepared.stuck.items()}
+    note_resting_workloads(snapshot, prepared.resting)
+    note_quiet_owners(snapshot, prepared.quiet)
+    members = {key: summary.members for key, summary in summaries.items()}
     pending = {queued.key for queued in snapshot.queue}
-    return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, pending, doubts)
+    return SnapshotFacts(stuck, prepared.changes, members, pending, prepared.doubts, prepared.resumption)
 
 
 def prepare_snapshot(snapshot: Simulation) -> PreparedSnapshot:
@@ -297,23 +329,9 @@ def prepare_snapshot(snapshot: Simulation) -> PreparedSnapshot:
         prepare_object(trial, action, key, body)
 
     doubts = Preparation(trial, record_change).workload_caveats
-    quiet = [] if snapshot.settings.controllers else list_quiet_owners(snapshot)
-    return PreparedSnapshot(changes, doubts, list_resting_workloads(snapshot), quiet)
-
-
-def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:
-    limits = [list(state.list_namespace(kind, summary.key[1])) for kind in ("ResourceQuota", "LimitRange")]
-    limits += [list(state.objects(kind)) for kind in (POLICY, BINDING)]
-    return summary.members, limits, {pod.uid for pod in summary.pods}
-
-
-def _is_stuck(snapshot: Simulation, summary: WorkloadSummary) -> bool:
-    if summary.reported_failure:
-        return True
-    if summary.members and (summary.missing or summary.omitted) and not summary.pods:
-        return not is_expandable(snapshot, summary)
-    if summary.key not in summary.members:
-        return False
-    status = status_of(summary.members[summary.key])
-    reported = max(read_status_count(status, name) for name in _POD_COUNTS)
-    return "observedGeneration" in status and reported == len(summary.pods) != summary.desired
+    for manifest in list_missing_replica_sets(snapshot):
+        record_change("add", key_of("ReplicaSet", manifest), manifest)
+    is_off = not snapshot.settings.controllers
+    quiet, resting = list_quiet_owners(snapshot) if is_off else [], list_resting_workloads(snapshot)
+    stuck = find_stuck_workloads(snapshot)
+    return PreparedSnapshot(changes, doubts, resting, quiet, stuck, find_resumption(snapshot))

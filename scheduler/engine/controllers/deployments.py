@@ -1,7 +1,7 @@
 """Reconciles Deployments in a simulation: creates and scales their ReplicaSets, and prunes old ones."""
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import cast
 
 from msgspec import to_builtins
@@ -12,7 +12,7 @@ from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.revisions import select_change_cause
 from scheduler.engine.controllers.writing import write_counts
-from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, decode, merge_patch
+from scheduler.engine.objects import KubernetesObject, ObjectKey, ReplicaSet, Workload, decode, merge_patch
 from scheduler.engine.objects.base import Manifest, namespace_of
 from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.state.deadlines import get_next_deadline_us
@@ -103,12 +103,13 @@ def _roll_out(
     spec = workload.spec
     replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
     if not sets:
-        _restore_replica_sets(state, key, workload)
+        for manifest in iterate_missing_replica_sets(state, key, workload, state.list_namespace("Pod", key[1])):
+            validate_and_add(state, "ReplicaSet", manifest)
         sets = _replica_sets(state, key)
     name = _new_name(state, workload, sets)
     is_new = state.cluster.get("ReplicaSet", key[1], name) is None
     if is_new and not spec.paused:
-        manifest = _manifest(state, key, workload, name)
+        manifest = _manifest(state, key, workload, name, max(map(_read_revision, sets.values()), default=0) + 1)
         if has_policies(state):
             _check_new_replica_set(state, key, workload, sets, manifest)
         validate_and_add(state, "ReplicaSet", manifest)
@@ -186,21 +187,22 @@ def _is_rolled_out(workload: Workload, sets: dict[str, ReplicaSet], name: str) -
     return name in sets and all(one.spec.replicas == (replicas if other == name else 0) for other, one in sets.items())
 
 
-def _restore_replica_sets(state: SimulationState, key: ObjectKey, workload: Workload) -> None:
-    """Recreate the ReplicaSets of a Deployment whose pods were imported without them, to avoid duplicate pods."""
+def iterate_missing_replica_sets(
+    state: SimulationState, key: ObjectKey, workload: Workload, among: Iterable[KubernetesObject]
+) -> Iterator[Manifest]:
+    """Yield the ReplicaSets of a Deployment whose pods were imported without them, which avoid duplicate pods."""
     candidates = {  # each Deployment reads all pods of its namespace, so a cheap test comes first
         pod.metadata.name: pod
-        for pod in state.list_namespace("Pod", key[1])
+        for pod in among
         for reference in pod.metadata.owner_references or ()
         if reference.name.startswith(key[2])
     }
     pods = sorted(candidates.values(), key=lambda pod: pod.metadata.creation_timestamp or "")
     sizes = Counter(owner for pod in pods if (owner := controller_of(pod)) and guess_deployment(owner) == key)
-    for owner, size in sizes.items():
-        if state.cluster.get(*owner) is None:
-            manifest = _manifest(state, key, workload, owner[2])
-            manifest["spec"]["replicas"] = size
-            validate_and_add(state, "ReplicaSet", manifest)
+    for revision, owner in enumerate([owner for owner in sizes if state.cluster.get(*owner) is None], 1):
+        manifest = _manifest(state, key, workload, owner[2], revision)
+        manifest["spec"]["replicas"] = sizes[owner]
+        yield manifest
 
 
 def _new_name(state: SimulationState, workload: Workload, sets: dict[str, ReplicaSet]) -> str:
@@ -292,13 +294,12 @@ def _count_pods(pods: dict[str, OwnedPods], new: str, seconds: int, now_us: int)
     return status, min(waits) if waits else 0
 
 
-def _manifest(state: SimulationState, key: ObjectKey, workload: Workload, name: str) -> Manifest:
+def _manifest(state: SimulationState, key: ObjectKey, workload: Workload, name: str, revision: int) -> Manifest:
     """Build a new ReplicaSet with 0 replicas for the Deployment's template, selecting its pods by pod-template-hash."""
     template, selector = workload.spec.template or {}, to_builtins(workload.spec.selector) or {}
     label = {HASH: name.rpartition("-")[2]}
     metadata = template.get("metadata") or {}
     labels = {**(metadata.get("labels") or {}), **label}
-    numbers = map(_read_revision, _replica_sets(state, key).values())
     return {
         "apiVersion": "apps/v1",
         "kind": "ReplicaSet",
@@ -306,7 +307,7 @@ def _manifest(state: SimulationState, key: ObjectKey, workload: Workload, name: 
             "name": name,
             "namespace": key[1],
             "labels": labels,
-            "annotations": {REVISION: str(max(numbers, default=0) + 1), **select_change_cause(workload)},
+            "annotations": {REVISION: str(revision), **select_change_cause(workload)},
             "creationTimestamp": to_rfc3339(state.now_us),
             "ownerReferences": [owner_reference(key[0], workload)],
             "uid": generate_uid(state, "ReplicaSet", key[1], name),

@@ -5,7 +5,7 @@ from typing import cast
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.controllers.image_pulls import awaits_image, hold_for_image, list_failing_images, list_images
-from scheduler.engine.events import EventRecorded
+from scheduler.engine.events import EventRecorded, StartAwaited
 from scheduler.engine.objects import Node, PersistentVolume, PersistentVolumeClaim, Pod
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of
 from scheduler.engine.objects.nodes import is_down
@@ -26,7 +26,14 @@ _SCHEDULED = {"type": "PodScheduled", "status": "True"}
 
 
 def mark_ready(state: SimulationState, pod: Pod) -> None:
-    patch(state, "Pod", pod, {"status": _build_readiness(state)})
+    """Make the pod ready. What a real kubelet reported of its containers while they started no longer holds."""
+    is_reported = pod.status is not None and (pod.status.phase == "Pending" or _has_unready_container(pod))
+    started = {"phase": "Running", **NO_CONTAINER_STATES} if is_reported else {}
+    patch(state, "Pod", pod, {"status": started | _build_readiness(state)})
+
+
+def _has_unready_container(pod: Pod) -> bool:
+    return any(not container.ready for container in (pod.status and pod.status.container_statuses) or ())
 
 
 def _build_readiness(state: SimulationState) -> Manifest:
@@ -41,6 +48,16 @@ def start_pod(state: SimulationState, pod: Pod) -> None:
         return
     if not hold_for_image(state, pod):
         mark_ready(state, pod)
+
+
+def resume_start(state: SimulationState, pod: Pod) -> None:
+    """Go on with a pod that a real kubelet is starting. It is ready at once if the controllers are off."""
+    if hold_for_claim(state, pod) or hold_for_volume(state, pod):
+        return
+    if state.settings.controllers:
+        state.emit(StartAwaited(pod.key, state.now_us + max(state.settings.ready_us, 1)))
+    else:
+        start_pod(state, pod)
 
 
 def start_assigned_pod(state: SimulationState, pod: Pod) -> None:

@@ -1,4 +1,4 @@
-"""The node lifecycle and taint eviction controllers. They react to changes, and leave an imported state as it is."""
+"""The node lifecycle and taint eviction controllers."""
 
 from collections import defaultdict
 
@@ -75,6 +75,40 @@ def react_to_node(state: SimulationState, old: Node, name: str) -> None:
         for pod in _list_pods(state, new):
             if pod.is_terminating and pod.key in state.pods:
                 termination.remove_stopped_pod(state, pod)
+
+
+def is_behind_condition(state: SimulationState, node: Node) -> bool:
+    """Return whether the node's Ready condition calls for a change of its pods, or of the taints that evict them."""
+    pods = _list_pods(state, node)
+    if _may_have_outdated_pods(node) and any(_plan_readiness(state, node, pod) for pod in filter(is_active, pods)):
+        return True
+    if not is_down(node):
+        return _reports_ready(node) and any(taint.key in UNREADY_TAINTS.values() for taint in node.taints)
+    coming = [Taint(UNREADY_TAINTS.get(get_readiness(node), ""), effect=NO_EXECUTE)]
+    is_awaited = any(may_evict(pod) and measure_toleration(pod, coming) is not None for pod in pods)
+    return is_awaited and not find_unready_taint(node.taints)
+
+
+def resume_node(state: SimulationState, name: str) -> None:
+    """Do what is left to do after a real node has gone down or come back."""
+    node = state.cluster.get("Node", "", name)
+    assert isinstance(node, Node)
+    if (taints := derive_taints(msgspec.structs.replace(node, status=None), node)) != node.taints:
+        _set_taints(state, node, taints)
+    if _may_have_outdated_pods(node):
+        _mark_pods(state, node)
+    if is_down(node):
+        _plan_check(state, state.now_us + max(state.settings.controller_us, 1))
+
+
+def _may_have_outdated_pods(node: Node) -> bool:
+    """Return whether a real node's pods can lag behind it. A kubelet that reports `False` still reports its pods."""
+    return get_readiness(node) != "False"
+
+
+def may_evict(pod: Pod) -> bool:
+    """Return whether a NoExecute taint can evict the pod."""
+    return is_active(pod) and not is_static(pod) and DELETION_REFUSED not in pod.annotations
 
 
 def check_placed_pod(state: SimulationState, pod: Pod) -> None:
@@ -179,24 +213,35 @@ def _build_taint_patch(taints: list[Taint]) -> Manifest:
 
 def _mark_pods(state: SimulationState, node: Node) -> None:
     """Mark the pods of a node that has gone down as not ready, and the same pods as ready when it is back."""
-    now = to_rfc3339(state.now_us)
     for pod in filter(is_active, _list_pods(state, node)):
-        if pod.key in state.unmarked_pods:
-            continue
-        ready = get_ready_condition(pod)
-        if is_down(node) and get_pod_readiness(pod) is not False:
-            condition = PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=now)
-        elif not is_down(node) and ready is not None and ready.reason == NODE_NOT_READY:
-            condition = PodCondition("Ready", "True", NODE_READY, last_transition_time=now)
-        else:
-            continue
-        objects.patch(state, "Pod", pod, build_condition_patch(pod, condition))
+        if condition := _plan_readiness(state, node, pod):
+            objects.patch(state, "Pod", pod, build_condition_patch(pod, condition))
+
+
+def _plan_readiness(state: SimulationState, node: Node, pod: Pod) -> PodCondition | None:
+    """Return the Ready condition that the node's readiness gives the pod, or None if the pod keeps its own."""
+    if pod.key in state.unmarked_pods:
+        return None
+    if is_down(node) and get_pod_readiness(pod) is not False:
+        return PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=to_rfc3339(state.now_us))
+    if not is_down(node) and _is_unready_for_node(pod):
+        return PodCondition("Ready", "True", NODE_READY, last_transition_time=to_rfc3339(state.now_us))
+    return None
+
+
+def _is_unready_for_node(pod: Pod) -> bool:
+    """The real node controller gives no reason, and leaves the condition ContainersReady true."""
+    ready = get_ready_condition(pod)
+    if ready is None or ready.status == "True" or ready.reason:
+        return ready is not None and ready.reason == NODE_NOT_READY
+    conditions = (pod.status and pod.status.conditions) or ()
+    return any((condition.type, condition.status) == ("ContainersReady", "True") for condition in conditions)
 
 
 def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, is_arrival: bool = False) -> None:
     """Evict the pods, or plan or cancel that. As upstream, a further taint does not move a planned eviction."""
     for pod in pods:
-        if not is_active(pod) or is_static(pod) or pod.key not in state.pods or DELETION_REFUSED in pod.annotations:
+        if not may_evict(pod) or pod.key not in state.pods:
             continue
         seconds = measure_toleration(pod, node.taints)
         is_planned = state.node_timers.evictions.get_due_us(pod.key) is not None

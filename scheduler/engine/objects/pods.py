@@ -227,7 +227,7 @@ def holds_spare_room(pod: Pod) -> bool:
 
 
 def is_stopping(pod: Pod) -> bool:
-    """Return whether the simulation has made the pod Terminating. Nothing removes one that a real cluster has."""
+    """Return whether the simulation has made the pod Terminating, or has resumed a real cluster's deletion."""
     return pod.metadata.deletion_timestamp is not None and DELETION_CAUSE in pod.annotations
 
 

@@ -447,6 +447,10 @@ def _await_binding(state: SimulationState, happening: events.BindingAwaited) -> 
         state.node_timers.bindings.mark(happening.pod, happening.due_us)
 
 
+def _await_start(state: SimulationState, happening: events.StartAwaited) -> None:
+    state.work.readying.mark(happening.pod, happening.due_us)
+
+
 def _plan_eviction(state: SimulationState, happening: events.EvictionPlanned) -> None:
     state.node_timers.evictions.remove(happening.pod)
     state.node_timers.repeating.discard(happening.pod)
@@ -505,6 +509,7 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ReconcilePlanned: _reconcile_planned,
     events.ReconcilesSkipped: _skip_reconciles,
     events.BindingAwaited: _await_binding,
+    events.StartAwaited: _await_start,
     events.EvictionPlanned: _plan_eviction,
     events.NodeCheckPlanned: _plan_node_check,
     events.NodesChecked: _finish_node_check,

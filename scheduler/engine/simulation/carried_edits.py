@@ -11,6 +11,7 @@ from scheduler.engine.admission.updates import find_update_errors, keep_identity
 from scheduler.engine.config.strategy import spell_out_weights
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.deletions import complete_deletions
+from scheduler.engine.controllers.resumption import resume
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
 from scheduler.engine.formatting import format_name
@@ -38,6 +39,7 @@ CARRIED_COMMANDS = frozenset(
         commands.ChooseTieWinner,
         commands.ChangeProfile,
         commands.CompleteDeletions,
+        commands.Resume,
     )
 )
 _SeparateArrival = Callable[[SimulationState], None]
@@ -112,6 +114,8 @@ def _play_command(
             _repeat_profile_change(state, command, carried.fields["before"])
         case commands.CompleteDeletions():
             complete_deletions(state, command)
+        case commands.Resume():
+            resume(state, command)
         case commands.CreateObject() if carried.is_unapplied:
             OBJECT_HANDLERS[type(command)](state, _admit_again(state, command))
         case commands.CreateObject() if command.kind != "Pod":

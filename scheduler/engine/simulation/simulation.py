@@ -27,11 +27,13 @@ from scheduler.engine.commands import (
     ReachPhase,
     RecordBinding,
     RecordFailure,
+    Resume,
     Schedule,
 )
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import complete_deletions
 from scheduler.engine.controllers.initialization import initialize_objects
+from scheduler.engine.controllers.resumption import resume
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import ClusterCreated, Event, ReconcilesSkipped, ResetDone
 from scheduler.engine.objects import ObjectKey, Pod
@@ -185,6 +187,7 @@ class Simulation(SimulationState):
 _HANDLERS: dict[type[Command], Callable[[Simulation, Any], None]] = {
     **changes.OBJECT_HANDLERS,
     CompleteDeletions: complete_deletions,
+    Resume: resume,
     PopPod: simulation_cycles.pop,
     ReachPhase: simulation_cycles.reach_phase,
     FinishCycle: simulation_cycles.finish,

@@ -70,6 +70,14 @@ def omits_nodes(state: SimulationState) -> bool:
     return omits_kind(state, "Node")
 
 
+def has_all_nodes(state: SimulationState) -> bool:
+    """Return whether a real cluster's nodes were listed whole. Casual files often have only some of them."""
+    coverage, kind = state.settings.get_coverage(), get_kind("Node")
+    if kind.resource in coverage.lists:
+        return coverage.is_complete(kind)
+    return coverage.is_whole or all(is_listed(state, name) for name in ("Node", "Namespace", "PriorityClass"))
+
+
 def omits_pods(state: SimulationState, namespace: str) -> bool:
     """Return whether the state has no controller's pod in the namespace, although the cluster may have some."""
     if any(map(get_controller, state.list_namespace("Pod", namespace))):

@@ -68,6 +68,21 @@ def begin_termination(state: SimulationState, node: Node) -> None:
     """Make the node and its NodeClaims Terminating, taint it, and evict its first pods."""
     if node.name in state.node_timers.drains.terminations:
         return
+    _mark_deleted(state, node)
+    continue_termination(state, node.name, _list_uids(state, node.name))
+
+
+def resume_termination(state: SimulationState, name: str) -> None:
+    """Take over a node that a real cluster has deleted. Karpenter's first pass comes a moment later."""
+    _mark_deleted(state, _get_node(state, name))
+    state.emit(TerminationPlanned(name, _list_uids(state, name), state.now_us + max(state.settings.controller_us, 1)))
+
+
+def _list_uids(state: SimulationState, name: str) -> list[str]:
+    return [uid_of(info.pod) for info in state.cluster.pods_on(name)]
+
+
+def _mark_deleted(state: SimulationState, node: Node) -> None:
     key = ("Node", "", node.name)
     mark_held(state, "Node", node, "", "")
     for claim in list_node_claims(state, node):
@@ -77,7 +92,6 @@ def begin_termination(state: SimulationState, node: Node) -> None:
         others = (manifest.get("spec") or {}).get("taints") or ()
         taints = [*(one for one in others if one.get("key") != DISRUPTED_TAINT.key), to_json_data(DISRUPTED_TAINT)]
         objects.update(state, UpdateObject("Node", merge_patch(manifest, {"spec": {"taints": taints}})))
-    continue_termination(state, node.name, [uid_of(info.pod) for info in state.cluster.pods_on(node.name)])
 
 
 def continue_termination(state: SimulationState, name: str, uids: Collection[str]) -> None:

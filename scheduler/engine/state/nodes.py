@@ -6,7 +6,7 @@ from typing import Any
 from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import EvictionPlanned
-from scheduler.engine.objects import Node
+from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.karpenter import NodeClaim
 from scheduler.engine.state.policies import check_patch
@@ -40,8 +40,13 @@ def delete_node(state: SimulationState, name: str, *, is_forced: bool = False, i
         evict_pods(state, [state.pods[pod.key] for pod in pods], 0)
     else:
         for pod in pods:
-            state.emit(EvictionPlanned(pod.key, min(state.now_us + _COLLECTION_US, LATEST_US), is_orphaned=True))
+            await_collection(state, pod)
     remove_finished_pods(state, name)
+
+
+def await_collection(state: SimulationState, pod: Pod) -> None:
+    """Leave a pod whose node is gone to the garbage collector."""
+    state.emit(EvictionPlanned(pod.key, min(state.now_us + _COLLECTION_US, LATEST_US), is_orphaned=True))
 
 
 def list_orphaned_pods(state: SimulationState) -> set[str]:

@@ -138,6 +138,13 @@ def _mark_terminating(state: SimulationState, pod: Pod, seconds: int, cause: str
         objects.patch(state, "Pod", pod, fields)
 
 
+def resume_stop(state: SimulationState, pod: Pod) -> None:
+    """Let a pod that a real cluster has deleted stop at the end of its grace period. Remove one that has stopped."""
+    objects.patch(state, "Pod", pod, {"metadata": {"annotations": {DELETION_CAUSE: ""}}})
+    if has_stopped(pod := state.pods[pod.key]):
+        remove_stopped_pod(state, pod)
+
+
 def keep_deletion(manifest: Manifest, old: KubernetesObject) -> Manifest:
     """Return the update of a Terminating object with the fields of its deletion, which no update can take back."""
     metadata = {

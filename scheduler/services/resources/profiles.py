@@ -13,6 +13,7 @@ from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.services.writing.commit import Committed, write
+from scheduler.services.writing.remaining_steps import resume_snapshot
 
 NAME_LENGTH = 253  # what the table of profiles holds
 
@@ -44,7 +45,9 @@ def profile_change(
             wanted = wanted.switch_keyed_draws(on=bool(simulation.settings.keyed_draws))
         if own_schedulers is not None:
             wanted = (wanted or simulation.settings).replace_own_schedulers(own_schedulers)
-        return simulation.handle(ChangeProfile(configuration, msgspec.to_builtins(wanted)))
+        had_controllers = simulation.settings.controllers
+        events = simulation.handle(ChangeProfile(configuration, msgspec.to_builtins(wanted)))
+        return events if had_controllers else events + resume_snapshot(cluster_id, simulation)
 
     return write(cluster_id, decide, actor=actor)
 

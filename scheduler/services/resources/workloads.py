@@ -13,6 +13,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import clamp_replicas
 from scheduler.services.resources.objects import objects_change
 from scheduler.services.writing.commit import Committed, write
+from scheduler.services.writing.remaining_steps import resume_snapshot
 
 OFF = "Controllers are disabled in this cluster. Enable them first."
 NOTHING_DUE = "Nothing to reconcile: all workloads are up to date."
@@ -26,7 +27,7 @@ def controllers_switch(cluster_id: int, actor: str = "", *, on: bool) -> Committ
     def decide(simulation: Simulation) -> Sequence[Event]:
         if simulation.settings.controllers == on:
             return ()
-        return simulation.switch_controllers(on=on)
+        return [*simulation.switch_controllers(on=on), *resume_snapshot(cluster_id, simulation)]
 
     return write(cluster_id, decide, actor=actor)
 

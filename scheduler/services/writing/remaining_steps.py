@@ -5,8 +5,10 @@ from datetime import datetime
 from functools import partial
 
 from scheduler import store
+from scheduler.analysis.playing.resumption import may_have_resumption
 from scheduler.analysis.playing.settling import Ending, Failures
 from scheduler.analysis.playing.stepping import SnapshotFacts, is_at_end, needs_controllers
+from scheduler.engine.events import Event
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
 from scheduler.services.writing.edit_marks import load_edit_marks, load_snapshot_seq
@@ -48,6 +50,13 @@ def load_snapshot_facts(cluster_id: int, state: Simulation) -> SnapshotFacts:
     """Return the facts of the cluster's snapshot, masked if `state` is, so that the two can be compared."""
     key = *store.get_identity(cluster_id), load_snapshot_seq(cluster_id), state.is_masked
     return _facts.get_or_create(key, partial(recall_facts, cluster_id, is_masked=state.is_masked))
+
+
+def resume_snapshot(cluster_id: int, state: Simulation) -> list[Event]:
+    """Go on with what was under way in the snapshot, if the controllers are on. Return the events."""
+    if not (state.settings.controllers and may_have_resumption(state)):
+        return []
+    return state.handle(load_snapshot_facts(cluster_id, state).resumption)
 
 
 def recall_failures(cluster_id: int, seq: int) -> Failures:

@@ -41,6 +41,7 @@ def test_random_lives_meet_every_kind_of_event():
     assert kinds >= {one.__struct_config__.tag for one in get_args(EventPayload)} - {
         "PodNominated",
         "BindingAwaited",
+        "StartAwaited",  # only after an import
         "TieWinnerChosen",
         "ReconcilesSkipped",  # only in large clusters; test_quiet_families.py rebuilds one
         *only_in_mirrors,
