@@ -1,0 +1,60 @@
+"""A dump that is taken in the middle of a run ends as the run does."""
+
+import json
+import os
+import random
+
+import pytest
+
+from scheduler import services
+from scheduler.manifests.sources import Source
+from scheduler.services.loading.imports import cluster_import
+from tests.agreement.dump_cases import EVENTS, count_replicas, generate_story
+from tests.agreement.run_entry_points import create_cluster, run_to_end
+from tests.dashboard.kube.client import KubeClient
+from tests.dashboard.roles import create_user
+from tests.sampling import IS_FULL, keep_quick
+
+pytestmark = pytest.mark.django_db
+SEEDS = range(int(os.environ.get("TEST_DUMPS", 60 if IS_FULL else len(EVENTS))))
+LISTS = (
+    *(f"api/v1/{name}" for name in ("nodes", "namespaces", "serviceaccounts", "pods")),
+    *(f"apis/apps/v1/{name}s" for name in ("deployment", "replicaset", "statefulset", "daemonset")),
+    "apis/apps/v1/controllerrevisions",
+    "apis/apps.kruise.io/v1alpha1/uniteddeployments",
+)
+
+
+def take_dump(cluster):
+    """Return what `kubectl get` shows, without the annotations that a real cluster would not have."""
+    client, items = KubeClient(create_user("ada", "admin"), cluster), []
+    for answer in map(client.get, LISTS):
+        identity = {"apiVersion": answer["apiVersion"], "kind": answer["kind"].removesuffix("List")}
+        items += [identity | item for item in answer["items"]]
+    for metadata in (item["metadata"] for item in items):
+        annotations = metadata.get("annotations", {}).items()
+        metadata["annotations"] = {name: text for name, text in annotations if not name.startswith("podium.dev/")}
+    return json.dumps({"apiVersion": "v1", "kind": "List", "items": items}).encode()
+
+
+def finish(cluster, fix):
+    """Return the replicas at the end of the run, and at the end of another after the fix."""
+    settled = count_replicas(run_to_end(cluster))
+    for change in fix:
+        change.edit(cluster)
+    return settled, count_replicas(run_to_end(cluster)) if fix else settled
+
+
+@pytest.mark.parametrize("seed", keep_quick(SEEDS, 0))
+def test_a_dump_from_the_middle_of_a_run_ends_as_the_run_does(seed):
+    story, draw = generate_story(seed), random.Random(seed)
+    cluster = create_cluster(story.objects, controllers=True)
+    services.clock_advance(cluster.pk, run_to_end(cluster).now_us + 3_600_000_000)
+    for change in story.changes:
+        for _ in range(draw.randint(0, 4)):
+            services.take_step(cluster.pk)
+        first_seq = change.edit(cluster).last_seq
+    seq = draw.randint(first_seq, run_to_end(cluster).seq)
+    dump = take_dump(services.cluster_branch(cluster.pk, seq))
+    imported = cluster_import("dump", [Source("dump.json", content=dump)], complete=True).cluster
+    assert finish(imported, story.fix) == finish(cluster, story.fix)
