@@ -157,22 +157,22 @@ class ControlPlane(ExitStack):
     def sync_pods(self):
         """Act as every node's kubelet once: bound pods become Running and Ready, terminating ones are removed."""
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-        ready = [
-            {"type": kind, "status": "True", "lastTransitionTime": now}
-            for kind in ("Initialized", "ContainersReady", "Ready")
-        ]
         for pod in self.request("GET", "/api/v1/pods?fieldSelector=spec.nodeName!%3D")["items"]:
-            meta = pod["metadata"]
-            path = f"/api/v1/namespaces/{meta['namespace']}/pods/{meta['name']}"
             try:
-                if meta.get("deletionTimestamp"):
-                    self.request("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": meta["uid"]}})
-                elif pod["status"]["phase"] == "Pending":
-                    status = {"phase": "Running", "startTime": now, "conditions": ready}
-                    self.request("PATCH", f"{path}/status", {"status": status})
+                self.sync_pod(pod, "/api/v1/namespaces/{namespace}/pods/{name}".format_map(pod["metadata"]), now)
             except ApiError as error:
                 if error.status not in (404, 409):
                     raise
+
+    def sync_pod(self, pod, path, now):
+        if pod["metadata"].get("deletionTimestamp"):
+            self.request("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}})
+        elif pod["status"]["phase"] == "Pending":
+            kinds = ("Initialized", "ContainersReady", "Ready")
+            ready = [{"type": kind, "status": "True", "lastTransitionTime": now} for kind in kinds]
+            self.request(
+                "PATCH", f"{path}/status", {"status": {"phase": "Running", "startTime": now, "conditions": ready}}
+            )
 
     def stop(self, name):
         """Stop one program, such as "kube-scheduler". Its data is disposable, so there is no graceful shutdown."""
