@@ -14,7 +14,7 @@ from scheduler.reports.controls import word_for_page
 from tests.dashboard.board.edits.forecasting import forecast_last
 from tests.scheduler.commands import run, written
 from tests.what_if.asking import ask
-from tests.what_if.manifests import budget, deployment, node, priority_class, running
+from tests.what_if.manifests import budget, deployment, node, pod, priority_class, running
 
 SERVED = {"metadata": {"uid": "a15468b0-5872-4b9a-82df-bd56b452386d", "creationTimestamp": "2020-01-01T00:00:00Z"}}
 WEB = running(deployment("web", 1), "a")
@@ -23,6 +23,7 @@ HOME = merge_patch({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name"
 ACCOUNT = merge_patch(HOME, {"kind": "ServiceAccount", "metadata": {"name": "default", "namespace": "shop"}})
 CLASS = merge_patch(priority_class("high", 1), SERVED)
 SYSTEM_CLASS = merge_patch(priority_class("system-node-critical", 2000001000), {"metadata": {"uid": "class-1"}})
+SYSTEM_POD = merge_patch(pod("dns", "b", serviceAccountName="dns"), {"metadata": {"namespace": "kube-system"}})
 SCRUBBED = [node("a"), node("b"), *WEB, SYSTEM_CLASS]
 
 
@@ -36,6 +37,8 @@ SCRUBBED = [node("a"), node("b"), *WEB, SYSTEM_CLASS]
         ([*PARTIAL, budget("web", minAvailable=1)], "fails"),
         ([*PARTIAL, HOME, ACCOUNT], "unknown"),
         ([*PARTIAL, HOME, CLASS], "ok"),
+        ([*PARTIAL, HOME, CLASS, SYSTEM_POD], "unknown"),
+        ([*PARTIAL, HOME, CLASS, SYSTEM_POD, ACCOUNT], "ok"),
         (SCRUBBED, "unknown"),
         ([*SCRUBBED, ACCOUNT], "ok"),
     ],

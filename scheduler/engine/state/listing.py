@@ -6,7 +6,7 @@ from scheduler.engine.cluster.listing import Listing
 from scheduler.engine.cluster.listing import is_from_server as is_from_server
 from scheduler.engine.events import CoverageChanged
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.objects import ObjectKey, Pod, get_kind
 from scheduler.engine.objects.base import get_controller
 from scheduler.engine.state.state import SimulationState
 
@@ -43,7 +43,7 @@ def may_lack_kind(state: SimulationState, kind: str) -> bool:
     """Return whether plain files from a real cluster have none of its objects of a kind, and may have left them out.
 
     The manual's kubectl line leaves out no built-in kind. Its output has Namespaces and PriorityClasses,
-    which every cluster has and a casual `kubectl get` has not. If the UIDs were replaced, it shows by a ServiceAccount.
+    which every cluster has and a casual `kubectl get` has not, and the ServiceAccounts that the system's pods name.
     """
     coverage = state.settings.get_coverage()
     if coverage.is_whole or get_kind(kind).resource in coverage.lists or is_known(state, kind):
@@ -51,7 +51,15 @@ def may_lack_kind(state: SimulationState, kind: str) -> bool:
     if not any(map(is_from_server, state.objects("Node"))):
         return _is_scrubbed_dump(state) and not any(state.objects(kind)) and not any(state.objects("ServiceAccount"))
     has_namespaces = any(map(is_from_server, state.objects("Namespace")))
-    return not (has_namespaces and is_listed(state, "PriorityClass"))
+    return not (has_namespaces and is_listed(state, "PriorityClass")) or _omits_system_accounts(state)
+
+
+def _omits_system_accounts(state: SimulationState) -> bool:
+    if any(state.objects("ServiceAccount")):
+        return False
+    return any(
+        isinstance(pod, Pod) and pod.spec.service_account_name for pod in state.list_namespace("Pod", "kube-system")
+    )
 
 
 def _is_scrubbed_dump(state: SimulationState) -> bool:
