@@ -2,6 +2,7 @@
 
 import codecs
 import mmap
+import re
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
@@ -29,6 +30,8 @@ _CODE_PAGES = {  # what Windows and Excel write. With every further one, more sh
     "cp949": "Windows-949",
 }
 _EXAMINED_BYTES = DEFAULT.yaml_bytes
+_ASCII_WORDS = re.compile(rb"[\t-/:-?][\t-~]*[\t-/:-?]")
+"""ASCII from one separator to another. No code page has such a separator within a character."""
 
 
 def print_warning(text: str) -> None:
@@ -65,11 +68,12 @@ def preview_as_utf8(data: bytes) -> bytes:
 
 def _detect_encoding(data: Data) -> str:
     """Return the name of a codec. Where nothing shows another, it is UTF-8, whose check then locates what is wrong."""
-    sample = data[:_EXAMINED_BYTES]
+    # A manifest's ASCII would outweigh its few other words. UTF-16 needs each byte to stay at an odd or even offset.
+    sample = _ASCII_WORDS.sub(lambda words: b" " * (2 + len(words[0]) % 2), data[:_EXAMINED_BYTES])
     encoding = chardet.detect(
         sample, max_bytes=_EXAMINED_BYTES, include_encodings=(*_UTF8, *_UTF16, *_CODE_PAGES), compat_names=False
     )["encoding"]
-    # chardet names a code page even for ASCII, if that declares one, as an HTML page in a ConfigMap may.
+    # chardet names a code page even for ASCII, if that has the character DEL.
     return "utf-8" if encoding is None or (encoding in _CODE_PAGES and sample.isascii()) else encoding
 
 

@@ -45,6 +45,24 @@ def test_utf8_is_kept_behind_the_bytes_that_are_examined(monkeypatch):
         decode_text("a", text.encode("cp1251"), pytest.fail)
 
 
+@pytest.mark.parametrize(
+    ("word", "codec"),
+    [
+        ("Сервер", "cp1251"),
+        ("本番環境", "cp932"),
+        ("José Muñoz", "cp1252"),
+        ("Łódź", "cp1250"),
+        ("数据库", "gb18030"),
+        ("서버", "cp949"),
+        ("上海市上海市", "utf-16-le"),
+    ],
+)
+def test_one_word_keeps_its_letters(word, codec):
+    one_line = NODE.replace(NOTE, word)
+    for text in one_line, one_line.replace(", ", ",\n"), f"# coding: cp1251\nname,team\nweb,{word}\n":
+        assert decode_text("a", text.encode(codec), lambda warning: None) == text
+
+
 def test_a_code_page_behind_the_mark_of_utf8_is_read():
     warnings = []
     assert decode_text("a", b"\xef\xbb\xbf" + NODE.encode("cp1251"), warnings.append) == NODE
