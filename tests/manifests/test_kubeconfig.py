@@ -15,7 +15,7 @@ from scheduler.engine.errors import Refused
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.live import kubeconfig
 from scheduler.manifests.live.api import connected
-from scheduler.manifests.live.connection import find_environment_proxy, open_connection
+from scheduler.manifests.live.connection import open_connection
 from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, context_of, find_context, load_entries
 from tests.manifests.api_server import PODS, TOKEN, api  # noqa: F401
 from tests.manifests.certificates import create_certificates, enable_tls
@@ -142,25 +142,6 @@ def test_a_socks_proxy_gets_its_password_and_the_name_to_resolve(api):
         assert get_status(context_of(str(api.kubeconfig))) == 200
     assert seen[1] == b"\1\2me\4p@ss"
     assert b"localhost" in seen[2]
-
-
-@pytest.mark.parametrize(
-    ("server", "is_proxied"),
-    [
-        ("https://a.test", True),
-        ("https://a.inside.test", False),
-        ("https://a.test:6443", False),
-        ("https://10.1.2.3:6443", False),
-        ("https://11.1.2.3", True),
-        ("https://[fd00::1]:6443", False),
-        ("https://127.0.0.1:6443", False),
-        ("https://localhost", False),
-    ],
-)
-def test_proxy_variables_skip_this_machine_and_no_proxy(monkeypatch, server, is_proxied):
-    monkeypatch.setenv("https_proxy", "http://proxy.test")
-    monkeypatch.setenv("no_proxy", ".inside.test,a.test:6443, 10.0.0.0/8,fd00::/8")
-    assert bool(find_environment_proxy(server)) is is_proxied
 
 
 def test_a_username_and_password_are_sent(api):

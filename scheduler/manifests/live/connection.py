@@ -19,7 +19,8 @@ from scheduler.engine.errors import Refused
 from scheduler.manifests.live import exec_plugin, oidc
 from scheduler.manifests.live.credentials import Credential
 from scheduler.manifests.live.kubeconfig import Context, load_entries
-from scheduler.manifests.live.transport import build_pool, create_verifying_context, find_environment_proxy
+from scheduler.manifests.live.proxies import find_environment_proxy
+from scheduler.manifests.live.transport import build_pool, create_verifying_context
 
 POOL_SIZE = 100  # a mirror keeps one watch open for each resource
 

@@ -1,16 +1,11 @@
 """Connection pools that follow kubectl's rules for TLS and proxies."""
 
 import ssl
-from contextlib import suppress
-from ipaddress import ip_address, ip_network
 from typing import Any
 from urllib.parse import unquote, urlsplit
-from urllib.request import getproxies_environment, proxy_bypass
 
 import urllib3
 from urllib3.contrib.socks import SOCKSProxyManager
-
-from config.hosts import is_loopback
 
 
 def create_verifying_context(ca_file: str | None = None) -> ssl.SSLContext:
@@ -25,21 +20,6 @@ def create_verifying_context(ca_file: str | None = None) -> ssl.SSLContext:
     else:
         tls.load_default_certs()
     return tls
-
-
-def find_environment_proxy(server: str) -> str:
-    """Return the proxy for `server` from HTTPS_PROXY, HTTP_PROXY and NO_PROXY, or "". As in Go, loopback is never
-    proxied.
-    """
-    proxies, address = getproxies_environment(), urlsplit(server)
-    host, proxy = address.hostname or "", proxies.get(address.scheme, "")
-    if not proxy or is_loopback(host) or proxy_bypass(address.netloc):
-        return ""
-    for entry in map(str.strip, proxies.get("no", "").split(",")):  # urllib knows no address ranges
-        with suppress(ValueError):
-            if entry == "*" or ip_address(host) in ip_network(entry, strict=False):
-                return ""
-    return proxy
 
 
 def build_pool(proxy: str, options: dict[str, Any]) -> urllib3.PoolManager:
