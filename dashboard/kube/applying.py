@@ -6,14 +6,14 @@ from typing import Any
 from dashboard.kube import writing
 from dashboard.kube.call import Call
 from dashboard.kube.errors import StatusError
-from dashboard.kube.managers import build_statement, merge_statement, record_creation
+from dashboard.kube.managers import build_statement, merge_statement
 from dashboard.kube.preconditions import CONFLICT
 from dashboard.kube.resources import Address
 from dashboard.kube.unlogged.writing import create_unlogged, update_unlogged
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest, dig
-from scheduler.engine.objects.field_sets import find_duplicate_items
-from scheduler.engine.objects.schema import find_struct
+from scheduler.engine.objects.field_sets import choose_splitter, find_duplicate_items
+from scheduler.engine.objects.nulls import restore_nulls, select_nulls
 from scheduler.services.clients.unlogged import UNLOGGED_KINDS
 
 
@@ -25,9 +25,9 @@ def apply_object(call: Call, address: Address, body: Any) -> tuple[Manifest, int
         statement = build_statement(call, address.part, body)
         return writing.update(call, address, "patch", lambda scale: merge_patch(scale, body), statement), 200
     manifest = writing.check_body(call, address, merge_patch({"metadata": {"name": address.name}}, body))
-    if find_struct(manifest["apiVersion"], manifest["kind"]) and (item := next(find_duplicate_items(manifest), "")):
+    if item := next(find_duplicate_items(manifest, "", choose_splitter(manifest)), ""):
         raise StatusError(400, f"failed to create typed patch object: duplicate entries for key {item[:200]}")
-    statement = build_statement(call, address.part, manifest)
+    statement = build_statement(call, address.part, restore_nulls(manifest, select_nulls(body)))
     is_unlogged = address.resource.kind in UNLOGGED_KINDS
 
     def update() -> Manifest:
@@ -44,7 +44,7 @@ def apply_object(call: Call, address: Address, body: Any) -> tuple[Manifest, int
         new = merge_patch(manifest, {"metadata": {"resourceVersion": None}})
         if is_unlogged:
             return create_unlogged(call, address, new)
-        return writing.create(call, address, record_creation(call, statement, new))
+        return writing.create(call, address, new, statement)
 
     if not address.part:
         if updated := _attempt_write(update, "NotFound"):

@@ -1,6 +1,6 @@
 """Merges a server-side apply into an object or reports its conflicts, and records which manager has set which field.
 
-The record is the annotation that imports keep in place of `managedFields`. It begins with an object's first apply.
+The record is the annotation that imports keep in place of `managedFields`. It begins when a client creates an object.
 Source: v1.34.1 staging/src/k8s.io/apimachinery/pkg/util/managedfields.
 """
 
@@ -10,37 +10,41 @@ import msgspec
 from msgspec.structs import replace
 
 from dashboard.kube.call import Call
+from dashboard.kube.committing import build_requester
 from dashboard.kube.errors import refuse_conflicts
-from dashboard.kube.shaping import shape_manifest
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest, dig
 from scheduler.engine.objects.field_sets import (
     LAST_APPLIED,
     MANAGERS_ANNOTATION,
-    METADATA_LISTS,
-    OTHER_LISTS,
     FieldSet,
     Manager,
     Splitter,
+    choose_splitter,
     get_part_name,
     join_fields,
     list_fields,
-    read_managers,
+    remove_fields,
     remove_managers,
-    split_applied_value,
-    split_value,
     write_managers,
 )
-from scheduler.engine.objects.schema import find_struct
 from scheduler.engine.values.syntax import quote_value
-from scheduler.what_if.releases.merge import Ownership, list_conflicts, merge_object
+from scheduler.what_if.releases.conflicts import list_conflicts
+from scheduler.what_if.releases.merge import Ownership, merge_object
+from scheduler.what_if.releases.records import (
+    CLIENT_SIDE,
+    OWNED_METADATA,
+    assign_rest,
+    list_unstated_fields,
+    read_record,
+    select_owned,
+)
 
-_KUBECTL, _CLIENT_SIDE = "kubectl", "kubectl-client-side-apply"
+_KUBECTL = "kubectl"
 _HELM, _HELM_RELEASE = "helm", "meta.helm.sh/release-name"
 _EARLIER = "before-first-apply"
 _STATUS = "f:status"
-_OWNED_METADATA = ("labels", "annotations", "finalizers", "ownerReferences")
-_UNOWNED_ANNOTATIONS = dict.fromkeys((LAST_APPLIED, MANAGERS_ANNOTATION))
 _TOO_MANY = "The object has too many fields to record who set them. The next apply will remove none."
 
 
@@ -64,7 +68,7 @@ def build_statement(call: Call, part: str, body: Manifest) -> Statement:
         replicas = dig(body, "spec.replicas")
         manifest = {} if replicas is None else {"spec": {"replicas": replicas}}
     else:
-        manifest, part = _select_owned(merge_patch(body, {"status": None})), ""
+        manifest, part = select_owned({name: value for name, value in body.items() if name != "status"}), ""
     return Statement(call.request.GET["fieldManager"], manifest, part, call.read_flag("force"))
 
 
@@ -72,17 +76,21 @@ def merge_statement(statement: Statement, body: Manifest, stored: Manifest, seen
     """Return `seen`, the `stored` object as its user sees it, after the apply of a `body`."""
     own, others = _divide_managers(statement, stored, seen)
     own = {key: inner for key, inner in own.items() if (key == _STATUS) == statement.is_status}
+    if _continues_client_side(statement, stored):  # the defaults of what it has applied go with that
+        others = [other for other in others if not (other.name == CLIENT_SIDE or other.owns_rest)]
     holders: Manifest = {"status": {}} if statement.is_status else {"metadata": {"labels": {}, "annotations": {}}}
     if isinstance(seen.get("spec"), dict):  # these also hold what controllers and pages have set, which nobody owns
         holders["spec"] = {}
     preconditions = {name: body["metadata"][name] for name in ("uid", "resourceVersion") if body["metadata"].get(name)}
-    stated = merge_patch(merge_patch(holders, statement.manifest), {"metadata": preconditions})
-    merged = merge_object(seen, stated, Ownership(own, others, is_server_side=True, splitter=_choose_splitter(seen)))
+    stated = holders | {name: value for name, value in statement.manifest.items() if value or name not in holders}
+    stated_metadata = {name: value for name, value in dig(stated, "metadata", {}).items() if value}
+    stated["metadata"] = holders.get("metadata", {}) | stated_metadata | preconditions
+    merged = merge_object(seen, stated, Ownership(own, others, is_server_side=True, splitter=choose_splitter(seen)))
     if _continues_client_side(statement, stored):
         applied = merge_patch(body, {"metadata": {"annotations": {LAST_APPLIED: None}}})
         merged["metadata"]["annotations"][LAST_APPLIED] = msgspec.json.encode(applied, order="sorted").decode() + "\n"
     metadata = merged["metadata"]
-    merged["metadata"] = {name: value for name, value in metadata.items() if value or name not in _OWNED_METADATA}
+    merged["metadata"] = {name: value for name, value in metadata.items() if value or name not in OWNED_METADATA}
     return merged
 
 
@@ -93,14 +101,12 @@ def check_conflicts(statement: Statement, stored: Manifest, seen: Manifest) -> N
     """
     if statement.is_forced:
         return
-    split = _choose_splitter(stored)
-    waived = _list_client_side_fields(seen) if _continues_client_side(statement, stored) else {}
+    split = choose_splitter(stored)
     paths: dict[str, list[str]] = {}
     for manager in _divide_managers(statement, stored, seen)[1]:
         if not _may_be_helms_own(statement, manager, stored):
-            conflicts = list_conflicts(seen, statement.manifest, _remove_changes(manager.fields, waived), split)
-            for path, _ in conflicts:
-                paths.setdefault(_describe_manager(manager, statement, seen["apiVersion"]), []).append(path)
+            for conflict in list_conflicts(seen, statement.manifest, manager.fields, split):
+                paths.setdefault(_describe_manager(manager, statement, seen["apiVersion"]), []).append(conflict.path)
     if paths:
         raise refuse_conflicts(paths)
 
@@ -120,8 +126,11 @@ def _describe_manager(manager: Manager, statement: Statement, api_version: str) 
     return text if manager.is_apply else f"{text} using {api_version}"
 
 
-def record_creation(call: Call, statement: Statement, manifest: Manifest) -> Manifest:
-    fields = list_fields(statement.manifest, split=_choose_splitter(manifest))
+def record_creation(call: Call, statement: Statement | None, manifest: Manifest) -> Manifest:
+    """Return a new object with its record. An applier owns what it states, and another creator also the defaults."""
+    if statement is None:
+        return _write_record(call, manifest, [Manager(_name_updater(call), {}, owns_rest=True)])
+    fields = list_fields(statement.manifest, split=choose_splitter(manifest))
     return _write_record(call, manifest, [Manager(statement.manager, fields, is_apply=True)])
 
 
@@ -134,24 +143,52 @@ def record_update(
     """
     if statement is None and (new == stored or not _has_record(stored)):
         return new
-    split = _choose_splitter(stored)
-    before, after = (_select_owned(shape_manifest(manifest)) for manifest in (stored, new))
-    changes = _list_changes(before, after, "", split)
-    writer = _identify_manager(statement.manager if statement else _name_updater(call), part, is_apply=bool(statement))
+    recorded = read_record(stored)
     if statement:
-        own, others = _divide_managers(statement, stored, seen)
-        kept = {key: inner for key, inner in own.items() if (key == _STATUS) != statement.is_status}
-        fields = kept | list_fields(statement.manifest, split=split)
+        managers = _assign_applied(statement, stored, seen, new)
+    elif any(manager.owns_rest for manager in recorded) and (part == "status" or build_requester(call).is_scheduler):
+        return new  # like a simulated controller's, such a report takes no field
     else:
-        managers = _read_record(stored)
-        others = [manager for manager in managers if replace(manager, fields={}) != writer]
-        earlier = [_remove_changes(manager.fields, changes) for manager in managers if manager not in others]
-        fields = join_fields([*earlier, _select_present(changes, after, "", split)])
-    managers = [replace(other, fields=_remove_changes(other.fields, changes)) for other in others]
-    managers = [manager for manager in (*managers, replace(writer, fields=fields)) if manager.fields]
-    recorded = _read_record(stored)
+        managers = _assign_updated(_identify_manager(_name_updater(call), part, is_apply=False), recorded, stored, new)
+    managers = [manager for manager in managers if manager.fields or manager.owns_rest]
     is_same = len(managers) == len(recorded) and all(manager in recorded for manager in managers)
     return new if is_same else _write_record(call, new, managers)
+
+
+def _assign_applied(statement: Statement, stored: Manifest, seen: Manifest, new: Manifest) -> list[Manager]:
+    """Return the managers after an apply. The others lose what it has changed, if only in its spelling."""
+    split = choose_splitter(stored)
+    own, others = _divide_managers(statement, stored, seen)
+    if _continues_client_side(statement, stored):
+        others = [other for other in others if other.name != CLIENT_SIDE]
+    stated = list_fields(statement.manifest, split=split)
+    changes = _list_changes(_select_served(stored), _select_served(new), "", split)
+    kept = {key: inner for key, inner in own.items() if (key == _STATUS) != statement.is_status}
+    applier = _identify_manager(statement.manager, statement.part, is_apply=True)
+    managers = []
+    for other in others:
+        contested = [conflict.field for conflict in list_conflicts(seen, statement.manifest, other.fields, split)]
+        left = remove_fields(remove_fields(other.fields, join_fields(contested)), changes)
+        managers.append(replace(other, fields=left, owns_rest=False))
+    return [*managers, replace(applier, fields=kept | stated)]
+
+
+def _assign_updated(writer: Manager, managers: list[Manager], stored: Manifest, new: Manifest) -> list[Manager]:
+    """Return the managers after a write that is no apply."""
+    if managers == [replace(writer, owns_rest=True)]:
+        return managers
+    split, after = choose_splitter(stored), _select_served(new)
+    changes = _list_changes(_select_served(stored), after, "", split)
+    managers = [replace(manager, fields=remove_fields(manager.fields, changes)) for manager in managers]
+    if replace(writer, owns_rest=True) in managers:
+        return managers
+    earlier = [manager for manager in managers if replace(manager, fields={}) == writer]
+    fields = join_fields([*(manager.fields for manager in earlier), _select_present(changes, after, "", split)])
+    return [*(manager for manager in managers if manager not in earlier), replace(writer, fields=fields)]
+
+
+def _select_served(manifest: Manifest) -> Manifest:
+    return select_owned(shape_manifest(manifest))
 
 
 def _identify_manager(name: str, part: str, *, is_apply: bool) -> Manager:
@@ -161,19 +198,20 @@ def _identify_manager(name: str, part: str, *, is_apply: bool) -> Manager:
 
 def _divide_managers(statement: Statement, stored: Manifest, seen: Manifest) -> tuple[FieldSet, list[Manager]]:
     """Return what the statement's manager owns, and the other managers."""
-    managers = _read_record(stored) if _has_record(stored) else _infer_managers(stored, seen)
+    managers = read_record(stored) if _has_record(stored) else [Manager(_EARLIER, {}, owns_rest=True)]
     applier = _identify_manager(statement.manager, statement.part, is_apply=True)
-    own = [manager for manager in managers if replace(manager, fields={}) == applier]
-    if _continues_client_side(statement, stored):
-        own += [manager for manager in managers if manager.name == _CLIENT_SIDE]
-    return join_fields([manager.fields for manager in own]), [manager for manager in managers if manager not in own]
-
-
-def _infer_managers(stored: Manifest, seen: Manifest) -> list[Manager]:
-    """Of an object without a record, only what kubectl has applied client-side is known."""
-    fields = list_fields(_select_owned(merge_patch(stored, {"status": None})), split=_choose_splitter(stored))
-    others = _remove_changes(fields, _list_client_side_fields(seen))
-    return [Manager(_CLIENT_SIDE, _remove_changes(fields, others)), Manager(_EARLIER, others)]
+    own, others = [], []
+    waived = _list_client_side_fields(seen) if _continues_client_side(statement, stored) else None
+    for manager in assign_rest(managers, stored):
+        if replace(manager, fields={}) == applier:
+            own.append(manager.fields)
+        elif waived is None:
+            others.append(manager)
+        else:
+            left = list_unstated_fields(manager, stored) if manager.name == CLIENT_SIDE else manager.fields
+            others.append(replace(manager, fields=remove_fields(left, waived)))
+            own += [] if manager.is_apply else [remove_fields(manager.fields, others[-1].fields)]
+    return join_fields(own), others
 
 
 def _list_client_side_fields(seen: Manifest) -> FieldSet:
@@ -183,9 +221,9 @@ def _list_client_side_fields(seen: Manifest) -> FieldSet:
     except msgspec.DecodeError, RecursionError:
         return {}
     applied |= {"apiVersion": seen["apiVersion"], "kind": seen["kind"]}
-    split, shaped = _choose_splitter(seen), _select_owned(shape_manifest(applied))
-    changes = _list_changes(shaped, _select_owned(seen), "", split)
-    return _remove_changes(list_fields(_select_owned(applied), split=split), changes)
+    split, shaped = choose_splitter(seen), select_owned(shape_manifest(applied))
+    changes = _list_changes(shaped, select_owned(seen), "", split)
+    return remove_fields(list_fields(select_owned(applied), split=split), changes)
 
 
 def _continues_client_side(statement: Statement, stored: Manifest) -> bool:
@@ -196,10 +234,6 @@ def _continues_client_side(statement: Statement, stored: Manifest) -> bool:
 
 def _has_record(manifest: Manifest) -> bool:
     return MANAGERS_ANNOTATION in dig(manifest, "metadata.annotations", {})
-
-
-def _read_record(stored: Manifest) -> list[Manager]:
-    return [manager for manager in read_managers(stored) if manager.fields and manager.name != LAST_APPLIED]
 
 
 def _write_record(call: Call, manifest: Manifest, managers: list[Manager]) -> Manifest:
@@ -216,33 +250,16 @@ def _name_updater(call: Call) -> str:
     return call.request.GET.get("fieldManager") or agent[:128] or "unknown"
 
 
-def _select_owned(manifest: Manifest) -> Manifest:
-    """Return the manifest without what identifies it, and without what the server keeps."""
-    metadata = merge_patch(dig(manifest, "metadata", {}), {"annotations": _UNOWNED_ANNOTATIONS})
-    owned = {name: metadata[name] for name in _OWNED_METADATA if metadata.get(name)}
-    return merge_patch(manifest, {"apiVersion": None, "kind": None, "metadata": None}) | (
-        {"metadata": owned} if owned else {}
-    )
-
-
 def _list_changes(before: Any, after: Any, field: str, split: Splitter) -> FieldSet:
-    """Return the fields that are added, changed or removed."""
-    old, new = split(before, field) or {}, split(after, field) or {}
-    return {
-        key: _list_changes(old.get(key), new.get(key), get_part_name(key), split)
-        for key in old | new
-        if old.get(key) != new.get(key)
-    }
-
-
-def _remove_changes(fields: FieldSet, changes: FieldSet) -> FieldSet:
-    kept = {}
-    for key, inner in fields.items():
-        if key not in changes:
-            kept[key] = inner
-        elif changes[key] and (rest := _remove_changes(inner, changes[key])):
-            kept[key] = rest
-    return kept
+    """Return the fields that are added, changed or removed. Another order of a list's items is no change."""
+    old, new, changes = split(before, field) or {}, split(after, field) or {}, {}
+    for key in old | new:
+        sides, name = (old.get(key), new.get(key)), get_part_name(key)
+        if sides[0] != sides[1]:
+            inner = _list_changes(*sides, name, split)
+            if inner or any(split(side, name) is None for side in sides):
+                changes[key] = inner
+    return changes
 
 
 def _select_present(fields: FieldSet, value: Any, field: str, split: Splitter) -> FieldSet:
@@ -252,29 +269,3 @@ def _select_present(fields: FieldSet, value: Any, field: str, split: Splitter) -
         if key in parts and (rest or not inner):
             present[key] = rest
     return present
-
-
-def _choose_splitter(manifest: Manifest) -> Splitter:
-    return _split_built_in if find_struct(manifest["apiVersion"], manifest["kind"]) else _split_custom
-
-
-def _split_built_in(value: Any, field: str) -> dict[str, Any] | None:
-    if _is_list(value, field, OTHER_LISTS):
-        return _split_items(value, OTHER_LISTS[field])
-    return split_applied_value(value, field)
-
-
-def _split_custom(value: Any, field: str) -> dict[str, Any] | None:
-    """A definition must opt in to merging a list, and Podium reads no schemas."""
-    if _is_list(value, field, METADATA_LISTS):
-        return _split_items(value, METADATA_LISTS[field])
-    return split_value(value, field) if isinstance(value, dict) else None
-
-
-def _is_list(value: Any, field: str, keys: dict[str, str]) -> bool:
-    return field in keys and isinstance(value, list)
-
-
-def _split_items(items: list[Any], key: str) -> dict[str, Any] | None:
-    parts = {f"k:{dig(item, key) if key else item}": item for item in items}
-    return parts if len(parts) == len(items) else None

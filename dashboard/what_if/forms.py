@@ -99,7 +99,7 @@ def read_linked_fields(query: QueryDict) -> dict[str, Any]:
 
 def _is_plain(release: Release) -> bool:
     """Return whether the release's objects are all that matters of it, and anyone may read them."""
-    rest = replace(release, objects=[], defaulted=[], digests={}, meets_no_values=False, compressed_bytes=0)
+    rest = replace(release, objects=[], defaulted=[], digests={}, nulls={}, meets_no_values=False, compressed_bytes=0)
     is_secret = any(has_sensitive_values(manifest) or is_masked(manifest) for manifest in release.objects)
     return rest == Release() and not is_secret
 

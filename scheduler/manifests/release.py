@@ -10,6 +10,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import CLUSTER_SCOPED, ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest, is_custom_resource
+from scheduler.engine.objects.nulls import select_nulls
 from scheduler.engine.objects.patch import strip_identity
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.engine.validation.creation import check_template, validate_new_object
@@ -96,6 +97,7 @@ def read_release(
         restart_policy_errors=[error.text for error in reader.restart_policy_errors],
         restart_policy_problems=list(reader.restart_policy_errors),
         hides_secrets=reader.hides_secrets,
+        nulls={title: reader.nulls[title] for title in map(format_title, signed) if title in reader.nulls},
         resources=[reduce_custom_resource(other) for other in reader.others if is_reduced(other)],
     )
 
@@ -113,6 +115,7 @@ class _ReleaseReader(Reader):
         self.others: list[Manifest] = []
         self.defaulted: list[str] = []
         self.field_faults: list[tuple[str, str]] = []
+        self.nulls: dict[str, Manifest] = {}
         self.collector = MarkCollector()
         self.has_chart_comments = self.has_crds_directory = self.hides_secrets = False
 
@@ -143,6 +146,8 @@ class _ReleaseReader(Reader):
             self.defaulted.append(f"{kind}/{metadata.get('name')}")
         if kind and version and (metadata.get("name") or metadata.get("generateName")):
             self.collector.add(value)
+            if nulls := select_nulls(value.get("spec")):
+                self.nulls[format_title(identify_manifest(value))] = {"spec": nulls}
             if self._originals is not None:
                 self._originals.append(deepcopy(value))
         if kind and kind != "Event" and kinds.why_ignored(version, kind):

@@ -119,6 +119,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     say about the restart policies that were dropped from containers. `hides_secrets`: Helm left Secrets out.
     `resources`: the custom resources among `others`, as a cluster stores them. `field_faults`: `unknown_fields` as
     pairs of a title and a message. `restart_policy_problems`: `restart_policy_errors` with their lines.
+    `nulls`: the null fields that were removed from each object's spec, by its title, as `select_nulls` gives them.
     """
 
     objects: list[dict[str, Any]] = []
@@ -140,6 +141,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     resources: list[dict[str, Any]] = []
     field_faults: list[tuple[str, str]] = []
     restart_policy_problems: list[InputProblem] = []
+    nulls: dict[str, dict[str, Any]] = {}
 
     def list_unknown_fields(self, title: str) -> list[str]:
         """Return a message for each unknown field of an object. Earlier releases stored only `unknown_fields`."""

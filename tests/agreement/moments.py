@@ -10,8 +10,8 @@ from types import SimpleNamespace
 from dashboard.kube.completion.budgets import complete_budget
 from dashboard.kube.completion.others import complete_node
 from dashboard.kube.completion.pods import complete_pod
-from dashboard.kube.shaping import shape_manifest
 from scheduler.engine.admission.admission import admit, assign_identity
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.commands import CreateObject, DeleteObject, DrainNodes
 from scheduler.engine.controllers.creation import build_admission_context

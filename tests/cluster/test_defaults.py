@@ -2,8 +2,8 @@
 
 import pytest
 
-from dashboard.kube.shaping import shape_manifest
 from scheduler.engine.admission.decoding import UNSURE, decode_object
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.values.defaults import add_default_tolerations
 
 LABELS = {"app": "web"}

@@ -8,8 +8,8 @@ from dashboard.kube.definitions import complete_definition
 from dashboard.kube.derived_endings import hide_derived
 from dashboard.kube.moment import Moment
 from dashboard.kube.resources import Resource
-from dashboard.kube.shaping import shape_manifest
 from dashboard.kube.versions import find_versions
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.clock import format_second
 from scheduler.engine.objects import get_kind, key_of
 from scheduler.engine.objects.base import Manifest, dig
@@ -26,7 +26,6 @@ _COMPLETERS: dict[str, Callable[[Manifest, Moment], None]] = {
     "HorizontalPodAutoscaler": others.complete_autoscaler,
     "Job": workloads.complete_job,
     "LimitRange": others.complete_limit_range,
-    "NetworkPolicy": others.complete_network_policy,
     "Node": others.complete_node,
     "PersistentVolumeClaim": others.complete_claim,
     "Pod": pods.complete_pod,

@@ -10,7 +10,6 @@ from scheduler.engine.state.autoscalers import find_target
 from scheduler.engine.state.object_quotas import count_quota_objects
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.service_addresses import derive_cluster_ip, derive_node_port
-from scheduler.engine.validation.services import is_external
 from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values.quantity import canonical, parse
 from scheduler.services.clients.unlogged import select_leases
@@ -31,11 +30,7 @@ def complete_service(service: Manifest, moment: Moment) -> None:
     spec, uid = service["spec"], service["metadata"].get("uid", "")
     if spec["type"] != "ExternalName":
         spec.setdefault("clusterIPs", [spec.setdefault("clusterIP", derive_cluster_ip(uid))])
-        spec |= {"ipFamilies": ["IPv4"], "ipFamilyPolicy": "SingleStack", "internalTrafficPolicy": "Cluster"} | spec
-    if is_external(spec):
-        spec.setdefault("externalTrafficPolicy", "Cluster")
-    if spec["type"] == "LoadBalancer":
-        spec.setdefault("allocateLoadBalancerNodePorts", True)
+        spec |= {"ipFamilies": ["IPv4"], "ipFamilyPolicy": "SingleStack"} | spec
     for port in spec.get("ports", ()):
         if spec["type"] in ("NodePort", "LoadBalancer"):
             port.setdefault("nodePort", derive_node_port(uid, port["port"]))
@@ -56,11 +51,6 @@ def complete_role_binding(binding: Manifest, moment: Moment) -> None:
     for subject in binding.get("subjects", ()):
         if subject["kind"] in ("User", "Group"):
             subject.setdefault("apiGroup", "rbac.authorization.k8s.io")
-
-
-def complete_network_policy(policy: Manifest, moment: Moment) -> None:
-    spec = policy["spec"]
-    spec.setdefault("policyTypes", ["Ingress", "Egress"] if spec.get("egress") else ["Ingress"])
 
 
 def complete_limit_range(limit_range: Manifest, moment: Moment) -> None:

@@ -5,7 +5,6 @@ import msgspec
 from dashboard.kube.completion.conditions import build_condition, select_writes
 from dashboard.kube.moment import Moment
 from dashboard.kube.revisions import complete_controller_revision
-from dashboard.kube.shaping import shape_manifest
 from scheduler.analysis.workloads.summaries import (
     WorkloadSummary,
     count_replicas,
@@ -13,6 +12,7 @@ from scheduler.analysis.workloads.summaries import (
     list_owners,
     summarize_workload,
 )
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.clock import format_second
 from scheduler.engine.controllers.deployments import REVISION, find_template_set
 from scheduler.engine.controllers.jobs import COMPLETIONS_REACHED

@@ -22,12 +22,12 @@ from dashboard.kube.preconditions import check_preconditions, check_update
 from dashboard.kube.reading import list_objects
 from dashboard.kube.resources import Address
 from dashboard.kube.selection import parse_selection
-from dashboard.kube.shaping import shape_manifest
 from dashboard.kube.unlogged import present_write
 from dashboard.kube.unlogged.leases import find_lease_errors, normalize_lease
 from dashboard.kube.unmasking import unmask
 from dashboard.kube.versions import Stage, read_version
 from dashboard.kube.write_options import DeleteOptions
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.clock import format_second
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch

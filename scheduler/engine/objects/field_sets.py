@@ -1,7 +1,8 @@
 """Records which tool set which field of an object, and addresses fields by name.
 
-A `FieldSet` is a tree like the API server's FieldsV1: `f:NAME` is a field, and `k:VALUE` the list item with this merge
-key. It holds no values except those keys. Source: k8s.io/api/core/v1/types.go (patchMergeKey).
+A `FieldSet` is a tree like the API server's FieldsV1: `f:NAME` is a field, and `k:VALUE` the list item with this key.
+It holds no values except those keys. A patch knows an item by one key, and a server-side apply by all: `k:53,UDP`.
+Source: the API server's OpenAPI (patch-merge-key, list-map-keys, list-type and map-type).
 """
 
 from collections.abc import Callable, Iterator
@@ -12,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.schema import find_struct
 
 FieldSet = dict[str, Any]
 Splitter = Callable[[Any, str], dict[str, Any] | None]
@@ -19,11 +21,6 @@ Splitter = Callable[[Any, str], dict[str, Any] | None]
 
 MANAGERS_ANNOTATION = "podium.dev/field-managers"
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
-ATOMIC_MAPS = (
-    "nodeSelector", "selector", "labelSelector", "fieldRef", "resourceFieldRef", "secretKeyRef", "configMapKeyRef",
-    "requiredDuringSchedulingIgnoredDuringExecution",
-)  # fmt: skip
-"""The maps that server-side apply sets as a whole."""
 _MAX_BYTES = 64 << 10
 _MERGE_KEYS = {
     **dict.fromkeys(("containers", "initContainers", "env", "volumes", "imagePullSecrets"), "name"),
@@ -34,20 +31,51 @@ _MERGE_KEYS = {
     "hostAliases": "ip",
     "topologySpreadConstraints": "topologyKey",
 }
-METADATA_LISTS = {"ownerReferences": "uid", "finalizers": ""}
-OTHER_LISTS = METADATA_LISTS | {"conditions": "type", "addresses": "type", "secrets": "name", "webhooks": "name"}
-"""The merge keys that `split_value` lacks. That of plain values is ""."""
-_SECOND_KEYS = {"ports": ("protocol", "TCP"), "topologySpreadConstraints": ("whenUnsatisfiable", "")}
-"""What else identifies an item in a server-side apply, with its default."""
+_METADATA_LISTS = {"ownerReferences": "uid", "finalizers": ""}
+_APPLY_KEYS = {
+    **_MERGE_KEYS,
+    **_METADATA_LISTS,
+    **dict.fromkeys(("claims", "drivers", "ephemeralContainers", "matchConditions", "secrets", "variables"), "name"),
+    **dict.fromkeys(("resourceClaimStatuses", "webhooks"), "name"),
+    **dict.fromkeys(("addresses", "conditions"), "type"),
+    **dict.fromkeys(("failed", "podCIDRs", "succeeded", "validationActions", "volumeLifecycleModes"), ""),
+    "devices": "driver",
+    "podIPs": "ip",
+    "reservedFor": "uid",
+}
+"""The first key of each list that a server-side apply merges. That of plain values is ""."""
+_FURTHER_KEYS = {
+    "devices": {"device": "", "pool": "", "shareID": ""},
+    "ports": {"protocol": "TCP"},
+    "topologySpreadConstraints": {"whenUnsatisfiable": ""},
+}
+"""What else identifies an item in a server-side apply, with the defaults."""
+_ATOMIC_MAPS = frozenset((
+    "configMapKeyRef", "controllerExpandSecretRef", "controllerPublishSecretRef", "dataSource", "fieldRef",
+    "fileKeyRef", "involvedObject", "labelSelector", "matchConstraints", "matchResources", "namespaceSelector",
+    "nodeExpandSecretRef", "nodePublishSecretRef", "nodeSelector", "nodeStageSecretRef", "nodeTopology",
+    "objectSelector", "paramKind", "paramRef", "podSelector", "port", "regarding", "related", "required",
+    "requiredDuringSchedulingIgnoredDuringExecution", "resource", "resourceFieldRef", "roleRef", "scopeSelector",
+    "secretKeyRef", "secretRef", "selector",
+))  # fmt: skip
+"""The maps that a server-side apply sets as a whole."""
+_ATOMIC_LISTS = {
+    "EndpointSlice": "ports", "Job": "conditions", "ResourceSlice": "devices", "ServiceAccount": "imagePullSecrets",
+}  # fmt: skip
+"""The list that a kind has set as a whole, although those of its name are merged elsewhere."""
 
 
 class Manager(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A client that has set `fields`. `is_apply` means by server-side apply. `subresource` is "scale" or ""."""
+    """A client that has set `fields`. `is_apply` means by server-side apply. `subresource` is "scale" or "".
+
+    Until an object's first apply, its creator has no `fields` but `owns_rest`: whatever no other manager has set.
+    """
 
     name: str
     fields: FieldSet
     is_apply: bool = False
     subresource: str = ""
+    owns_rest: bool = False
 
 
 def get_merge_key(field: str, item: Any) -> str:
@@ -71,7 +99,62 @@ def split_value(value: Any, field: str) -> dict[str, Any] | None:
 
 def split_applied_value(value: Any, field: str) -> dict[str, Any] | None:
     """Do `split_value` as a server-side apply of a built-in kind does."""
-    return None if field in ATOMIC_MAPS else split_value(value, field)
+    if isinstance(value, dict):
+        return None if field in _ATOMIC_MAPS else split_value(value, field)
+    if not isinstance(value, list) or field not in _APPLY_KEYS:
+        return None
+    items = {identify_item(field, item): item for item in value}
+    return items if len(items) == len(value) and "" not in items else None
+
+
+def _split_custom_value(value: Any, field: str) -> dict[str, Any] | None:
+    """Do `split_applied_value` for a custom resource. A definition must opt in to merging a list."""
+    if isinstance(value, dict):
+        return split_value(value, field)
+    return split_applied_value(value, field) if field in _METADATA_LISTS else None
+
+
+def choose_splitter(manifest: Manifest, custom: Splitter = _split_custom_value) -> Splitter:
+    """Return how a server-side apply splits the values of this object. That is `custom` unless its kind is built in."""
+    if not find_struct(manifest["apiVersion"], manifest["kind"]):
+        return custom
+    atomic = _ATOMIC_LISTS.get(manifest["kind"])
+    return lambda value, field: None if field == atomic else split_applied_value(value, field)
+
+
+def _read_keys(field: str, item: Manifest) -> Manifest:
+    """Return the fields that identify an item in a server-side apply, with defaults. It is empty without the first."""
+    first = get_merge_key(field, item) or _APPLY_KEYS.get(field, "")
+    if first not in item:
+        return {}
+    keys = {first: item[first]}
+    if field in _FURTHER_KEYS:
+        keys |= {name: item.get(name) or default for name, default in _FURTHER_KEYS[field].items()}
+    return keys
+
+
+def identify_item(field: str, item: Any) -> str:
+    """Return the `FieldSet` key by which a server-side apply knows an item of the list `field`, or "" for none."""
+    if not isinstance(item, dict):
+        return f"k:{item}" if _APPLY_KEYS.get(field) == "" else ""
+    keys = _read_keys(field, item)
+    return f"k:{','.join(map(str, keys.values()))}" if keys else ""
+
+
+def has_several_keys(field: str) -> bool:
+    return field in _FURTHER_KEYS
+
+
+def shorten_key(key: str) -> str:
+    """Return the `FieldSet` key by which a patch knows an item of a list with several keys."""
+    return key.partition(",")[0]
+
+
+def shorten_keys(fields: FieldSet, field: str = "") -> FieldSet:
+    """Return the fields with the keys of a patch. Items that it cannot tell apart become one."""
+    if field in _FURTHER_KEYS:
+        return join_fields([{shorten_key(key): inner} for key, inner in fields.items()])
+    return {key: shorten_keys(inner, get_part_name(key)) for key, inner in fields.items()}
 
 
 def get_part_name(key: str) -> str:
@@ -83,12 +166,8 @@ def format_item_path(field: str, item: Any) -> str:
     """Return how the API server names an item of the list `field` in a path, such as `[name="app"]`."""
     if not isinstance(item, dict):
         return f"[={msgspec.json.encode(item).decode()}]"
-    key = get_merge_key(field, item) or OTHER_LISTS.get(field, "")
-    identity = {key: item.get(key)}
-    if field in _SECOND_KEYS:
-        second, default = _SECOND_KEYS[field]
-        identity[second] = item.get(second) or default
-    return f"[{','.join(f'{name}={msgspec.json.encode(value).decode()}' for name, value in identity.items())}]"
+    keys = sorted(_read_keys(field, item).items())
+    return f"[{','.join(f'{name}={msgspec.json.encode(value).decode()}' for name, value in keys)}]"
 
 
 def list_fields(value: Any, field: str = "", split: Splitter = split_value) -> FieldSet:
@@ -96,24 +175,34 @@ def list_fields(value: Any, field: str = "", split: Splitter = split_value) -> F
     return {key: list_fields(item, get_part_name(key), split) for key, item in (split(value, field) or {}).items()}
 
 
-def find_duplicate_items(value: Any, field: str = "") -> Iterator[str]:
-    """Yield, as `list[key]`, each item that repeats another's key. Only server-side apply refuses all of these."""
+def find_duplicate_items(value: Any, field: str = "", split: Splitter = split_applied_value) -> Iterator[str]:
+    """Yield, as `list[key]`, each item that repeats another's keys. Only server-side apply refuses all of these."""
     if isinstance(value, dict):
         for name, inner in value.items():
-            yield from find_duplicate_items(inner, name)
+            yield from find_duplicate_items(inner, name, split)
     elif isinstance(value, list):
         seen = set()
         for item in value:
-            if (key := get_merge_key(field, item)) and isinstance(item, dict) and key in item:
-                identity = str((item[key], item.get("protocol") or "TCP", item.get("whenUnsatisfiable")))
-                yield from [f"{field}[{item[key]}]"] if identity in seen else ()
-                seen.add(identity)
-            yield from find_duplicate_items(item)
+            for key in split([item], field) or ():
+                yield from [f"{field}[{shorten_key(key)[2:]}]"] if key in seen else ()
+                seen.add(key)
+                yield from find_duplicate_items(item, "", split)
 
 
 def join_fields(sets: list[FieldSet]) -> FieldSet:
     keys = dict.fromkeys(key for fields in sets for key in fields)
     return {key: join_fields([fields[key] for fields in sets if key in fields]) for key in keys}
+
+
+def remove_fields(fields: FieldSet, removed: FieldSet) -> FieldSet:
+    """Return the fields without the leaves of `removed`, and without what that leaves empty."""
+    kept = {}
+    for key, inner in fields.items():
+        if key not in removed:
+            kept[key] = inner
+        elif removed[key] and (rest := remove_fields(inner, removed[key])):
+            kept[key] = rest
+    return kept
 
 
 def read_managers(manifest: Manifest) -> list[Manager]:
@@ -174,10 +263,9 @@ def _convert_fields(fields: Any, field: str = "") -> FieldSet:
     """Convert FieldsV1 to a `FieldSet`. A `FieldSet` stays as it is, and whatever is malformed is dropped."""
     converted = {}
     for key, inner in fields.items() if isinstance(fields, dict) else ():
-        if str(key).startswith("k:{"):
+        if str(key).startswith(("k:{", "v:")):
             with suppress(msgspec.DecodeError):
-                identity = msgspec.json.decode(key[2:], type=Manifest)
-                converted[f"k:{identity.get(get_merge_key(field, identity), '')}"] = _convert_fields(inner)
+                converted[identify_item(field, msgspec.json.decode(key[2:])) or "k:"] = _convert_fields(inner)
         elif str(key).startswith(("f:", "k:")):
             converted[key] = _convert_fields(inner, get_part_name(key))
     return converted

@@ -71,3 +71,20 @@ def _strip_list(value: list[Any]) -> None:
 
 def _copy_list(value: list[Any]) -> list[Any]:
     return [copy_without_nulls(one) if isinstance(one, (dict, list)) else one for one in value]
+
+
+def select_nulls(value: Any) -> dict[str, Any]:
+    """Return where a manifest has null fields, as a tree whose leaves are None. An item's key is its index."""
+    parts = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
+    found = {str(key): None if part is None else select_nulls(part) for key, part in parts}
+    return {key: inner for key, inner in found.items() if inner != {}}
+
+
+def restore_nulls(value: Any, nulls: dict[str, Any]) -> Any:
+    """Return a manifest that has lost its null fields with those of `select_nulls`."""
+    if isinstance(value, list) and nulls:
+        return [restore_nulls(item, nulls.get(str(index)) or {}) for index, item in enumerate(value)]
+    if isinstance(value, dict) and nulls:
+        restored = {key: restore_nulls(part, nulls.get(key) or {}) for key, part in value.items()}
+        return restored | {key: None for key, inner in nulls.items() if inner is None and key not in value}
+    return value

@@ -3,7 +3,7 @@
 from typing import Any
 
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION
+from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, identify_item
 
 _ITEM_KEYS = (("name",), ("type",), ("key", "effect"), ("schedulerName",))  # containers, conditions, taints, profiles
 _MANAGERS_PATH = f"metadata.annotations[{MANAGERS_ANNOTATION}]"  # which changes to unrelated fields share
@@ -69,6 +69,9 @@ def _index_lists(sides: list[list[Manifest]]) -> list[Manifest]:
             indexed = [{_identify_item(item, fields): item for item in side} for side in sides]
             if sum(map(len, indexed)) == len(items):
                 return indexed
+    ports = [{identify_item("ports", item): item for item in side} for side in sides]
+    if sum(len(side.keys() - {""}) for side in ports) == len(items):  # a port needs no name, and has a default
+        return [{key.removeprefix("k:"): item for key, item in side.items()} for side in ports]
     known = list(sides[0])
     return [_index_by_content(side, known, len(sides[0])) for side in sides]
 

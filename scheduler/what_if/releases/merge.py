@@ -1,6 +1,7 @@
-"""Works out what applying a manifest makes of an object that exists: which fields stay, and which conflict."""
+"""Works out what applying a manifest makes of an object that exists: which fields stay, and in which order."""
 
-from collections.abc import Iterator, Sequence
+from collections import deque
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, cast
 
@@ -9,14 +10,11 @@ import msgspec
 from scheduler.engine.controllers import injection
 from scheduler.engine.objects import copy_without_nulls, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.objects.field_sets import (
-    ATOMIC_MAPS,
     LAST_APPLIED,
     FieldSet,
     Manager,
     Splitter,
-    format_item_path,
     get_merge_key,
     get_part_name,
     join_fields,
@@ -30,6 +28,8 @@ from scheduler.engine.uniteddeployment.versions import convert_update_strategy
 from scheduler.engine.validation.equivalence import are_equivalent
 
 _RESTARTED = {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": ""}}}}
+UNCLAIMED_FIELDS = list_fields({"spec": {"replicas": 0, "progressDeadlineSeconds": 0, **_RESTARTED}})
+"""What a tool is not taken to have set, unless that is recorded."""
 _STRATEGIES = ("strategy", "updateStrategy")
 
 
@@ -39,6 +39,7 @@ class Ownership:
 
     `is_forced` means that a server-side apply takes over the fields of others instead of failing. `applier` is
     the manager's name if the tool has applied the object server-side before. `splitter` says which values have parts.
+    `former` are managers whose fields it takes over, but must not change in the same apply.
     """
 
     own: FieldSet
@@ -47,6 +48,7 @@ class Ownership:
     is_forced: bool = False
     applier: str = ""
     splitter: Splitter | None = None
+    former: Sequence[Manager] = ()
 
     @property
     def split(self) -> Splitter:
@@ -55,8 +57,7 @@ class Ownership:
 
 def claim_all_fields(live: Manifest) -> Ownership:
     """Return the ownership of a tool that set everything, except the replicas, the deadline and the last restart."""
-    unclaimed = {"replicas": 0, "progressDeadlineSeconds": 0, **_RESTARTED}
-    return Ownership(list_fields(live), [Manager("", list_fields({"spec": unclaimed}))])
+    return Ownership(list_fields(live), [Manager("", UNCLAIMED_FIELDS)])
 
 
 def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = None) -> Manifest:
@@ -93,6 +94,8 @@ def _merge(live: Any, new: Any, own: FieldSet, foreign: FieldSet, name: str, own
     """Return the value of the field `name` after the update. Items that others added keep their place in a list."""
     is_server_side, split = ownership.is_server_side, ownership.split
     present, wanted = split(live, name), split(new, name)
+    if is_server_side and new is None and present is not None:  # the parts stay, unless the tool alone has set them
+        new, wanted = type(live)(), {}
     if present and wanted is None and isinstance(new, list) and not is_server_side:  # a patch merges a repeated item
         wanted = split(list({repr(item): item for item in new}.values()), name)
     if present is None or wanted is None or type(live) is not type(new):
@@ -109,9 +112,31 @@ def _merge(live: Any, new: Any, own: FieldSet, foreign: FieldSet, name: str, own
     ]
     for index, (key, value) in enumerate(present.items()):
         kept = None if key in wanted else value if key not in own else _keep_foreign(key, value, foreign, name, split)
+        if is_server_side and isinstance(kept, dict) and own.get(key) and not foreign[key]:  # they state an empty map
+            kept = _merge(value, {}, own[key], {}, get_part_name(key), ownership)
         if kept is not None:
             merged.insert(index, (key, kept))
+    if is_server_side and isinstance(new, list):
+        ranks = {key: rank for rank, key in enumerate(_order_applied_items(present, wanted))}
+        merged.sort(key=lambda part: ranks[part[0]])
     return _join_parts(merged, new)
+
+
+def _order_applied_items(present: Collection[str], wanted: Collection[str]) -> Iterator[str]:
+    """Yield the keys of a list in their order after a server-side apply.
+
+    The wanted items keep their order. Each new one waits for the next that exists, so those of others come before it.
+    """
+    waiting = deque(wanted)
+    shared = deque(key for key in wanted if key in present)
+    for key in present:
+        if key not in wanted:
+            yield key
+        elif shared and key == shared[0]:
+            while (earlier := waiting.popleft()) != key:
+                yield earlier
+            yield shared.popleft()
+    yield from waiting
 
 
 def _keep_foreign(key: str, value: Any, foreign: FieldSet, parent: str, split: Splitter) -> Any:
@@ -134,34 +159,6 @@ def _keep_foreign(key: str, value: Any, foreign: FieldSet, parent: str, split: S
 
 def _join_parts(parts: list[tuple[str, Any]], like: Any) -> Any:
     return [value for _, value in parts] if isinstance(like, list) else {key[2:]: value for key, value in parts}
-
-
-def list_conflicts(
-    live: Any, new: Any, theirs: FieldSet, split: Splitter = split_value, name: str = "", path: str = ""
-) -> Iterator[tuple[str, bool]]:
-    """Yield the path of each field of `theirs` to which `new` gives another value, and whether that is certain.
-
-    It is not if `live` lacks the field or its value, because Podium has not kept it. The paths have the API server's
-    form and order.
-    """
-    present, wanted = split(live, name) or {}, split(new, name) or {}
-    for key in sorted(wanted.keys() & theirs.keys(), key=lambda key: (bool(theirs[key]), key)):
-        inner, old, value = get_part_name(key), present.get(key), wanted[key]
-        where = f"{path}.{inner}" if inner else path + format_item_path(name, value)
-        if theirs[key]:
-            yield from list_conflicts(old, value, theirs[key], split, inner, where)
-        elif _replaces_whole(old, value, inner, split) and not _is_same_value(old, value, inner, name):
-            yield where, present.get(key, REDACTED_VALUE) != REDACTED_VALUE
-
-
-def _replaces_whole(old: Any, new: Any, name: str, split: Splitter) -> bool:
-    return name in ATOMIC_MAPS or split(new, name) is None or (bool(old) and split(old, name) is None)
-
-
-def _is_same_value(old: Any, new: Any, name: str, parent: str) -> bool:
-    if name == "status":  # that of a condition, or a key of a ConfigMap, which `are_equivalent` would skip
-        return bool(old == new)
-    return are_equivalent({name: old}, {name: new}, parent)
 
 
 def _carry_injected(text: str, old: Manifest, new: Manifest) -> str:

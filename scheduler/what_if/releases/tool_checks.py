@@ -8,7 +8,7 @@ from scheduler.analysis.caveats.records import Caveat, Mention, Parts, format_ti
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import KINDS, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.field_sets import find_duplicate_items
+from scheduler.engine.objects.field_sets import choose_splitter, find_duplicate_items, split_applied_value
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.validation.api_versions import is_built_in, is_cluster_scoped
@@ -180,10 +180,12 @@ def _judge_unknown_fields(assessment: Assessment, release: Release, tool: Tool, 
 
 def _judge_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> Iterator[Caveat]:
     key = identify_manifest(manifest)
-    if not (repeated := list_some(find_duplicate_items(manifest.get("spec")))):
+    split = choose_splitter(manifest, split_applied_value)
+    if not (repeated := list_some(find_duplicate_items(manifest.get("spec"), "", split))):
         return
     live = assessment.run.before.cluster.get(*key)
-    ownership = tool.find_ownership(msgspec.to_builtins(live))[1] if live else None
+    typed = {name: manifest[name] for name in ("apiVersion", "kind")}
+    ownership = tool.find_ownership(msgspec.to_builtins(live) | typed)[1] if live else None
     clause = "Server-side apply refuses its duplicate entries"
     cause = f"{clause}: {repeated}."
     if ownership.is_server_side if ownership else tool.name and tool.may_be_server_side:

@@ -4,12 +4,21 @@ Source: the documentation of kubectl apply and server-side apply; Helm's pkg/act
 """
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from scheduler.analysis.workloads.summaries import WORKLOAD_KINDS
 from scheduler.engine.objects import KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.field_sets import LAST_APPLIED, Manager, join_fields, read_managers
+from scheduler.engine.objects.field_sets import (
+    LAST_APPLIED,
+    Manager,
+    choose_splitter,
+    join_fields,
+    read_managers,
+    remove_fields,
+    shorten_keys,
+    split_applied_value,
+)
 from scheduler.engine.objects.hooks import (
     get_hook_weight,
     is_deleted_before_creation,
@@ -22,14 +31,15 @@ from scheduler.engine.objects.kinds import identify, identify_manifest
 from scheduler.engine.operators.demand import get_render_command
 from scheduler.engine.state.state import SimulationState
 from scheduler.what_if.question import Question, Release
-from scheduler.what_if.releases.merge import Ownership
+from scheduler.what_if.releases.merge import UNCLAIMED_FIELDS, Ownership
+from scheduler.what_if.releases.records import CLIENT_SIDE, assign_rest, list_unstated_fields, read_record
 
 HelmRelease = tuple[str, str]
 """A Helm release's namespace and name."""
 
 _NAME, _NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
 _INSTANCE, _MANAGED_BY = "app.kubernetes.io/instance", "app.kubernetes.io/managed-by"
-_KUBECTL = ("kubectl", "kubectl-client-side-apply", "kubectl-last-applied")
+_KUBECTL = ("kubectl", CLIENT_SIDE, "kubectl-last-applied")
 NOT_ADOPTED = "Helm does not take it over"
 _SERVER_SIDE_TOOLS = ("helm4", "kubectl-server-side")
 _GITOPS_GROUPS = ("argoproj.io/", "kustomize.toolkit.fluxcd.io/")
@@ -101,9 +111,8 @@ class Tool:
 
     def find_ownership(self, live: Manifest) -> tuple[str, Ownership | None]:
         """Return how the tool updates this object, in words, and what it owns there. That is None if not recorded."""
-        managers = read_managers(live)
-        applied = [manager for manager in managers if manager.name == LAST_APPLIED]
-        managers = [manager for manager in managers if manager.name != LAST_APPLIED]
+        applied = [manager for manager in read_managers(live) if manager.name == LAST_APPLIED]
+        managers = assign_rest(read_record(live), live)
         if self.is_helm:
             own = _select_helm(managers)
             is_server_side = self.name == "helm4" or bool(self.is_server_side)
@@ -117,19 +126,18 @@ class Tool:
             )
             is_forced = self.force_conflicts or any(manager.name == "helm-controller" for manager in own)  # Flux
             if self.take_ownership and managers and not own:
-                applier = "helm" if self.may_be_server_side else ""
-                return title, Ownership({}, managers, bool(applier), is_forced, applier)
-            return title, _divide(managers, own, is_server_side, is_forced) if own else None
+                ownership = _divide(live, managers, [], self.may_be_server_side, is_forced)
+                return title, replace(ownership, applier="helm" if self.may_be_server_side else "")
+            return title, _divide(live, managers, own, is_server_side, is_forced) if own else None
         appliers = [manager for manager in managers if manager.is_apply and "f:spec" in manager.fields]
         if self.name == "kubectl-server-side" or (not self.name and any(found.name == "kubectl" for found in appliers)):
             own = [manager for manager in managers if manager.name in _KUBECTL]
-            return "kubectl apply --server-side", _divide(
-                managers, own, True, self.force_conflicts
-            ) if managers else None
+            ownership = _divide(live, managers, own, True, self.force_conflicts) if managers else None
+            return "kubectl apply --server-side", ownership
         if applied or (self.name and managers):
             return "kubectl apply", Ownership(applied[0].fields if applied else {})
         if appliers:  # a GitOps controller, which forces its changes
-            return f"{appliers[0].name} with server-side apply", _divide(managers, appliers[:1], True, True)
+            return f"{appliers[0].name} with server-side apply", _divide(live, managers, appliers[:1], True, True)
         return "kubectl apply", None
 
     def build_helm_metadata(self) -> Manifest:
@@ -150,10 +158,18 @@ def _select_helm(managers: list[Manager]) -> list[Manager]:
     return [manager for manager in managers if "helm" in manager.name.lower()]
 
 
-def _divide(managers: list[Manager], own: list[Manager], is_server_side: bool, is_forced: bool) -> Ownership:
+def _divide(
+    live: Manifest, managers: list[Manager], own: list[Manager], is_server_side: bool, is_forced: bool
+) -> Ownership:
+    """Return the ownership of a tool whose entries among the managers are `own`."""
     others = [manager for manager in managers if manager not in own]
-    applier = next((manager.name for manager in own if manager.is_apply and is_server_side), "")
-    return Ownership(join_fields([manager.fields for manager in own]), others, is_server_side, is_forced, applier)
+    fields = join_fields([remove_fields(one.fields, UNCLAIMED_FIELDS if one.owns_rest else {}) for one in own])
+    if not is_server_side:
+        patchers = [Manager(other.name, shorten_keys(other.fields)) for other in others]
+        return Ownership(shorten_keys(fields), patchers, is_forced=is_forced)
+    applier = next((manager.name for manager in own if manager.is_apply), "")
+    former = [Manager(one.name, list_unstated_fields(one, live)) for one in own if one.name == CLIENT_SIDE]
+    return Ownership(fields, others, True, is_forced, applier, choose_splitter(live, split_applied_value), former)
 
 
 def get_helm_release(value: KubernetesObject) -> HelmRelease | None:

@@ -13,7 +13,7 @@ from scheduler.engine.admission.writes import fill_pull_policies
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, copy_without_nulls, decode, merge_patch
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.field_sets import LAST_APPLIED, get_merge_key
+from scheduler.engine.objects.field_sets import LAST_APPLIED, identify_item
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, is_placeholder
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.structs.storage import normalize_data_source
@@ -105,9 +105,7 @@ def _add_unread(live: Any, whole: Any, read: Any, name: str) -> Any:
 
 
 def _identify_item(item: Any, list_name: str) -> str:
-    if not isinstance(item, dict) or not (key := get_merge_key(list_name, item)):
-        return str(item)
-    return f"{item.get(key)}/{item.get('protocol') or 'TCP'}"
+    return identify_item(list_name, item) or str(item)
 
 
 def _list_unread(whole: Any, read: Any) -> Iterator[str]:

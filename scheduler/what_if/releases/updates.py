@@ -8,12 +8,15 @@ from typing import cast
 import msgspec
 
 from scheduler.analysis.caveats.records import format_title
+from scheduler.engine.admission.shaping import shape_manifest
 from scheduler.engine.admission.writes import complete_update
 from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
 from scheduler.engine.objects.karpenter import NodeClass, NodePool
+from scheduler.engine.objects.kinds import identify_kind
+from scheduler.engine.objects.nulls import restore_nulls
 from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.masking import list_public_flags
@@ -24,6 +27,7 @@ from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.values.defaults import DEFAULT_ROLLING_UPDATES
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS, read_in_place_policy
 from scheduler.what_if.question import Release
+from scheduler.what_if.releases.conflicts import infer_conflicts
 from scheduler.what_if.releases.dropped_values import (
     carry_changes,
     conform_templates,
@@ -35,7 +39,6 @@ from scheduler.what_if.releases.dropped_values import (
 from scheduler.what_if.releases.merge import (
     Ownership,
     claim_all_fields,
-    list_conflicts,
     merge_object,
     merge_workload,
 )
@@ -80,7 +83,9 @@ def plan_update(
 ) -> Update:
     """Return what applying `manifest` does to the existing object `key`, if the `assumed` guesses are right."""
     live = {"kind": api_kind(key[0]), **msgspec.to_builtins(state.cluster.get(*key))}
-    method, ownership = tool.find_ownership(live)
+    method, ownership = tool.find_ownership(live | {"apiVersion": manifest["apiVersion"]})
+    nulls = release.nulls.get(format_title(key), {}) if ownership and ownership.is_server_side else {}
+    sent = restore_nulls(manifest, nulls)
     wanted, assumes_change = release.digests.get(format_title(key), Digests()), Guess.CHANGED_VALUES in assumed
     own = read_digests(live)
     old, undecided = restore_replaced(live, own or Digests(), manifest, wanted, assumes_equal=not assumes_change)
@@ -101,7 +106,7 @@ def plan_update(
         is_blind = digests is not None and not (digests.key and digests.key == wanted.key)
         if digests is not None:
             old = restore_dropped(old, wanted if is_blind else digests, manifest, wanted)
-        new = merge_workload(old, manifest, ownership or claim_all_fields(old))
+        new = merge_workload(old, sent, ownership or claim_all_fields(old))
         if ownership is None and is_from_server(live):
             kept = merge_workload(old, manifest, Ownership({}, is_server_side=tool.may_be_server_side))
             guesses |= set() if _roll_out_alike(new, kept) else {Guess.FOREIGN_FIELDS}
@@ -122,7 +127,7 @@ def plan_update(
             stored = new
     elif key[0] in PARTLY_READ_KINDS:
         old = restore_unread_fields(key[0], old, manifest)
-        new = _merge_spec(key[0], old, manifest, ownership)
+        new = _merge_spec(key[0], old, sent, ownership)
     elif get_kind(key[0]).type in (NodePool, NodeClass) and isinstance(manifest.get("spec"), dict):
         if own and own.key and own.key == wanted.key:
             old = restore_dropped(old, own, manifest, wanted)
@@ -130,8 +135,8 @@ def plan_update(
         removed = get_nested(old, "spec").keys() - manifest["spec"].keys()
         stored = manifest | {"spec": spec | dict.fromkeys(removed.intersection(get_kind(key[0]).sensitive), "")}
     guesses |= {Guess.CHANGED_VALUES} if undecided else set()
-    found = _list_conflicts(known if key[0] in PARTLY_READ_KINDS else old, manifest, ownership)
-    if masked and found != _list_conflicts(live, manifest, ownership):
+    found = _list_conflicts(known if key[0] in PARTLY_READ_KINDS else old, sent, ownership)
+    if masked and found != _list_conflicts(live, sent, ownership):
         guesses.add(Guess.CHANGED_VALUES)
     certain = [(manager, path) for manager, path, is_certain in found if is_certain]
     possible = [(manager, path) for manager, path, is_certain in found if not (is_certain or answer)]
@@ -186,10 +191,12 @@ def _list_conflicts(old: Manifest, manifest: Manifest, ownership: Ownership | No
     """Return the manager and the path of each field that a server-side apply contests, and whether that is certain."""
     if ownership is None or not ownership.is_server_side or ownership.is_forced:
         return []
+    if get_kind(identify_kind(manifest)).is_workload:  # it is kept whole, so a field that it lacks has its default
+        old = shape_manifest(old | {"apiVersion": manifest["apiVersion"]})
     return [
-        (manager.name, path, is_certain)
-        for manager in ownership.others
-        for path, is_certain in list_conflicts(old, manifest, manager.fields)
+        (manager.name, conflict.path, conflict.is_certain)
+        for manager in (*ownership.others, *ownership.former)
+        for conflict in infer_conflicts(old, manifest, manager.fields, ownership.split)
     ]
 
 

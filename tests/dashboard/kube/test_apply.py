@@ -95,7 +95,7 @@ def test_another_write_takes_the_fields_that_it_changes(kube):
     require_success(kube.patch(f"{WEB}/scale", {"spec": {"replicas": 5}}, "merge"))
     added = {"containers": [{"name": "app", "env": [{"name": "B"}]}]}
     require_success(kube.patch(WEB, {"spec": {"template": {"spec": added}}}))
-    web = apply(kube, WEB, build_deployment("web", None))
+    web = apply(kube, WEB, merge_patch(build_deployment("web"), {"spec": {"replicas": None}}))
     assert (web["spec"]["replicas"], get_container(web)["env"]) == (5, [{"name": "B"}])
     assert "workingDir" not in get_container(web)
 
@@ -184,17 +184,72 @@ def test_managers_share_an_equal_value_and_then_neither_can_change_it(kube):
 
 
 def test_kubectl_takes_over_only_the_client_side_values_that_are_unchanged(kube):
-    kube.create(CONFIG_MAPS, build_map("ab", annotations={LAST_APPLIED: json.dumps(build_map("ab"))}))
-    require_success(kube.patch(MAP, {"data": {"b": "patched"}}))
+    created = build_map("ab", annotations={LAST_APPLIED: json.dumps(build_map("ab"))})
+    kube.create(f"{CONFIG_MAPS}?fieldManager=kubectl-client-side-apply", created)
+    require_success(kube.patch(f"{MAP}?fieldManager=kubectl-patch", {"data": {"b": "patched"}}))
     changed = build_map("") | {"data": {"a": "new"}}
     assert read_conflicts(kube, MAP, changed).endswith('"kubectl-client-side-apply" using v1: .data.a')
-    assert read_conflicts(kube, MAP, build_map("ab"), "kubectl").endswith('"before-first-apply" using v1: .data.b')
+    assert read_conflicts(kube, MAP, build_map("ab"), "kubectl").endswith('"kubectl-patch" using v1: .data.b')
     assert apply(kube, MAP, changed, "kubectl")["data"] == {"a": "new", "b": "patched"}
 
 
 def test_helm_does_not_conflict_with_its_client_side_install(kube):
-    kube.create(CONFIG_MAPS, build_map("a", annotations={"meta.helm.sh/release-name": "app"}))
+    kube.create(f"{CONFIG_MAPS}?fieldManager=helm", build_map("a", annotations={"meta.helm.sh/release-name": "app"}))
     assert apply(kube, MAP, build_map("") | {"data": {"a": "new"}}, "helm")["data"] == {"a": "new"}
+
+
+def build_pod_spec(*, container=None, **spec):
+    return merge_patch(build_deployment("web", **container or {}), {"spec": {"template": {"spec": spec}}})
+
+
+def build_spread(action, skew=1):
+    return {"maxSkew": skew, "topologyKey": "zone", "whenUnsatisfiable": action}
+
+
+TCP, UDP = {"containerPort": 53}, {"containerPort": 53, "protocol": "UDP"}
+REQUIRED, PREFERRED = build_spread("DoNotSchedule"), build_spread("ScheduleAnyway")
+
+
+@pytest.mark.parametrize("force", [False, True])
+def test_items_that_differ_in_their_second_key_have_their_own_managers(kube, force):
+    apply(kube, WEB, build_pod_spec(container={"ports": [TCP]}, topologySpreadConstraints=[REQUIRED]), "theirs")
+    ours = build_pod_spec(container={"ports": [UDP]}, topologySpreadConstraints=[PREFERRED])
+    both = apply(kube, WEB, ours, force=force)
+    assert both["spec"]["template"]["spec"]["topologySpreadConstraints"] == [REQUIRED, PREFERRED]
+    assert get_container(both)["ports"] == [TCP | {"protocol": "TCP"}, UDP]
+    assert get_container(apply(kube, WEB, build_deployment("web"), "theirs"))["ports"] == [UDP]
+
+
+def test_another_order_takes_no_field(kube):
+    apply(kube, WEB, build_pod_spec(topologySpreadConstraints=[REQUIRED, PREFERRED]), "theirs")
+    apply(kube, WEB, build_pod_spec(topologySpreadConstraints=[PREFERRED, REQUIRED]))
+    message = read_conflicts(kube, WEB, build_pod_spec(topologySpreadConstraints=[build_spread("DoNotSchedule", 2)]))
+    assert message.endswith('Constraints[topologyKey="zone",whenUnsatisfiable="DoNotSchedule"].maxSkew')
+
+
+def test_the_creator_owns_the_defaults_and_the_spelling_of_its_values(kube):
+    def build_web(cpu):
+        return build_pod_spec(container={"resources": {"requests": {"cpu": cpu}}}, nodeSelector={"a": "1"})
+
+    kube.create(f"{DEPLOYMENTS}?fieldManager=kubectl-create", build_web("0.5"))
+    web = build_web("0.5")
+    web["spec"]["revisionHistoryLimit"], web["spec"]["template"]["spec"]["nodeSelector"] = 3, None
+    assert read_conflicts(kube, WEB, web).splitlines() == [
+        'Apply failed with 3 conflicts: conflicts with "kubectl-create" using apps/v1:',
+        "- .spec.revisionHistoryLimit",
+        "- .spec.template.spec.nodeSelector",
+        '- .spec.template.spec.containers[name="app"].resources.requests.cpu',
+    ]
+    apply(kube, WEB, build_web("500m"))
+    assert "nodeSelector" not in apply(kube, WEB, web, force=True)["spec"]["template"]["spec"]
+    apply(kube, WEB, web)
+
+
+def test_an_object_that_no_client_created_has_no_named_creator(kube):
+    path = f"api/v1/nodes/{kube.get('api/v1/nodes')['items'][0]['metadata']['name']}"
+    require_success(kube.patch(path, {"metadata": {"labels": {"a": "1"}}}))
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": {"labels": {"a": "2"}}}
+    assert read_conflicts(kube, path, node).endswith('"before-first-apply" using v1: .metadata.labels.a')
 
 
 def test_a_field_named_status_can_conflict(kube):

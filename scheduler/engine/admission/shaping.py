@@ -9,6 +9,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.schema import ZEROS, Field, Struct, find_struct, has_type
 from scheduler.engine.validation.equivalence import list_defaults
+from scheduler.engine.validation.services import is_external
 from scheduler.engine.values.defaults import fill_spec_defaults
 from scheduler.engine.values.quantity import string_form
 
@@ -34,7 +35,20 @@ def shape_manifest(manifest: Manifest) -> Manifest:
     shaped = _shape_struct(manifest, struct, "")
     if "spec" in struct.by_name:
         shaped["spec"] = fill_spec_defaults(manifest["kind"], shaped["spec"])
+        _add_traffic_defaults(manifest["kind"], shaped["spec"])
     return shaped
+
+
+def _add_traffic_defaults(kind: str, spec: Manifest) -> None:
+    if kind == "NetworkPolicy":
+        spec.setdefault("policyTypes", ["Ingress", "Egress"] if spec.get("egress") else ["Ingress"])
+    elif kind == "Service":
+        if spec["type"] != "ExternalName":
+            spec.setdefault("internalTrafficPolicy", "Cluster")
+        if is_external(spec):
+            spec.setdefault("externalTrafficPolicy", "Cluster")
+        if spec["type"] == "LoadBalancer":
+            spec.setdefault("allocateLoadBalancerNodePorts", True)
 
 
 def keep_defaults(stored: Any, served: Any, wanted: Any) -> Any:
