@@ -126,8 +126,8 @@ class Tool:
             )
             is_forced = self.force_conflicts or any(manager.name == "helm-controller" for manager in own)  # Flux
             if self.take_ownership and managers and not own:
-                ownership = _divide(live, managers, [], self.may_be_server_side, is_forced)
-                return title, replace(ownership, applier="helm" if self.may_be_server_side else "")
+                adoption = _divide(live, managers, [], self.may_be_server_side, is_forced)
+                return title, replace(adoption, applier="helm" if self.may_be_server_side else "")
             return title, _divide(live, managers, own, is_server_side, is_forced) if own else None
         appliers = [manager for manager in managers if manager.is_apply and "f:spec" in manager.fields]
         if self.name == "kubectl-server-side" or (not self.name and any(found.name == "kubectl" for found in appliers)):
