@@ -37,6 +37,12 @@ def has_stopped(pod: Pod) -> bool:
     return is_stopping(pod) and pod.metadata.deletion_grace_period_seconds == 0
 
 
+def mark_resumed(state: SimulationState, kind: str, found: KubernetesObject) -> None:
+    """Let the simulation finish a deletion that a real cluster has begun."""
+    if not is_held(found):
+        patch(state, kind, found, {"metadata": {"annotations": {DELETION_CAUSE: ""}}})
+
+
 def mark_held(state: SimulationState, kind: str, found: KubernetesObject, cause: str, by: str) -> None:
     """Make a deleted object Terminating. A pod has stopped by now, and gives up its room."""
     if has_stopped(found) if isinstance(found, Pod) else is_held(found):

@@ -20,7 +20,7 @@ from scheduler.engine.state.autoscaler_presence import explain_stopped
 from scheduler.engine.state.do_not_disrupt import DO_NOT_DISRUPT, find_protection_end_us, forbids_disruption
 from scheduler.engine.state.draining import drain_pods, try_evictions
 from scheduler.engine.state.evictions import EvictionApi
-from scheduler.engine.state.finalizers import list_finalizers, list_foreign_finalizers, mark_held
+from scheduler.engine.state.finalizers import list_finalizers, list_foreign_finalizers, mark_held, mark_resumed
 from scheduler.engine.state.nodes import delete_node, list_node_claims
 from scheduler.engine.state.operator_pods import find_successor
 from scheduler.engine.state.policies import explain_staying
@@ -74,6 +74,10 @@ def begin_termination(state: SimulationState, node: Node) -> None:
 
 def resume_termination(state: SimulationState, name: str) -> None:
     """Take over a node that a real cluster has deleted. Karpenter's first pass comes a moment later."""
+    node = _get_node(state, name)
+    for kind, found in (("Node", node), *(("NodeClaim", claim) for claim in list_node_claims(state, node))):
+        if found.metadata.deletion_timestamp:
+            mark_resumed(state, kind, found)
     _mark_deleted(state, _get_node(state, name))
     state.emit(TerminationPlanned(name, _list_uids(state, name), state.now_us + max(state.settings.controller_us, 1)))
 

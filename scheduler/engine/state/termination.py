@@ -30,7 +30,7 @@ from scheduler.engine.objects.pods import (
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.evictions import plan_replacement
-from scheduler.engine.state.finalizers import has_stopped
+from scheduler.engine.state.finalizers import has_stopped, mark_resumed
 from scheduler.engine.state.job_failures import count_job_failure
 from scheduler.engine.state.node_conditions import is_out_of_service, measure_toleration
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
@@ -140,7 +140,7 @@ def _mark_terminating(state: SimulationState, pod: Pod, seconds: int, cause: str
 
 def resume_stop(state: SimulationState, pod: Pod) -> None:
     """Let a pod that a real cluster has deleted stop at the end of its grace period. Remove one that has stopped."""
-    objects.patch(state, "Pod", pod, {"metadata": {"annotations": {DELETION_CAUSE: ""}}})
+    mark_resumed(state, "Pod", pod)
     if has_stopped(pod := state.pods[pod.key]):
         remove_stopped_pod(state, pod)
 
