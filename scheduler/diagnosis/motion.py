@@ -11,7 +11,7 @@ from scheduler.analysis.causes.root_causes import Prognosis
 from scheduler.analysis.playing.expansion import start_controllers
 from scheduler.analysis.playing.holds import find_stuck_workloads, has_just_changed, is_backing_off
 from scheduler.analysis.playing.preparation import Preparation, prepare_object
-from scheduler.analysis.playing.resumption import find_resumption
+from scheduler.analysis.playing.resumption import find_resumption, leave_out
 from scheduler.analysis.workloads.health import Health
 from scheduler.analysis.workloads.summaries import WorkloadSummary, is_controllable, summarize_workloads
 from scheduler.diagnosis.creation import trace_inaction
@@ -74,8 +74,8 @@ def find_motion(evidence: Evidence, state: Simulation, pending: list[Pod]) -> Mo
     """Return what is under way beside the `pending` pods. What is overdue, or reports a failure, is not."""
     queue = sorted(filter(is_from_cluster, pending), key=lambda pod: (get_created_us(pod) or 0, pod.key))
     resumption = find_resumption(state, evidence.now_us)
-    stopping = {key: uid for key, uid in resumption.stopping.items() if _is_on_its_way(evidence, state.pods[key])}
-    resumption = replace(resumption, stopping=stopping)  # a long grace period is a cause of its own
+    # A long grace period is a cause of its own.
+    resumption = leave_out(state, resumption, lambda pod: pod.is_terminating and not _is_on_its_way(evidence, pod))
     retried = [pod for pod in queue if _is_on_its_way(evidence, pod)] if has_recent_change(evidence, queue) else []
     behind = [key for key, summary in evidence.workloads.items() if _is_behind(evidence, summary)]
     owners = {*behind, *map(evidence.find_owner, (*list_resumed_pods(state, resumption), *retried))}

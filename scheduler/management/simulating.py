@@ -3,9 +3,9 @@
 from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cache, partial
 from itertools import chain
-from typing import Any
+from typing import Any, cast
 
 from msgspec.structs import replace
 
@@ -31,6 +31,7 @@ from scheduler.analysis.workloads.summaries import (
     report_workloads,
     summarize_workloads,
 )
+from scheduler.analysis.workloads.withdrawn_pods import would_fit
 from scheduler.diagnosis.failures import list_rejected
 from scheduler.diagnosis.motion import list_unfinished_workloads
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome
@@ -96,6 +97,7 @@ class Run:
     held: dict[str, str] = field(default_factory=dict)  # for each bound pod of a gang that cannot start, why not
     input_settings: Settings = SETTINGS
     resumption: Resume = NOTHING
+    first_state: Simulation | None = None  # before the resumption, if there is one
     unfinished: list[WorkloadSummary] = field(default_factory=list)  # a real cluster's workloads that go on
 
     @property
@@ -142,12 +144,19 @@ class Run:
     def diagnose(self) -> None:
         """Diagnose the pods of a finished run, and those that were Pending on a node from the start."""
         diagnoser, keys = Diagnoser(self.simulation), set(self.keys)
+        get_later = cache(partial(Diagnoser, self.simulation, is_later=True))
         for key, pod in self.simulation.pods.items():
             if (key in keys or is_pending(pod)) and not pod.is_terminating and not pod.is_finished:
-                self.diagnoses[key] = diagnoser.diagnose(pod)
+                self.diagnoses[key] = (get_later() if self._got_freed_room(pod) else diagnoser).diagnose(pod)
         self.unknown = {key for key, one in self.diagnoses.items() if one.is_described}
         if any(self.simulation.objects("PodGroup")):
             self._hold_gangs(keys - self.unknown)
+
+    def _got_freed_room(self, pod: Pod) -> bool:
+        """Return whether the pod has a node only thanks to what was under way, which outdates the cluster's report."""
+        if self.first_state is None or not pod.node_name or pod.key not in self.arriving:
+            return False
+        return not would_fit(self.first_state, cast(Pod, decode("Pod", self.arriving[pod.key])))
 
     def _hold_gangs(self, known: set[str]) -> None:
         state = fork(self.simulation)
@@ -284,6 +293,9 @@ def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
     run.unapplied = set(keys)
     add_stand_ins(simulation)
     run.resumption = find_resumption(simulation, parse_time(given.settings.get_coverage().read_at) or 0)
+    if not workloads:  # nothing would replace an evicted pod
+        run.resumption = Resume(run.resumption.starting, run.resumption.stopping)
+    run.first_state = None if run.resumption == NOTHING else fork(simulation)
     if any(simulation.objects(kind) for kind in (*WORKLOAD_KINDS, "ResourceQuota", "LimitRange")):
         complete = DryRun(simulation, [AddObject("Pod", manifest) for manifest in run.arriving.values()]).after
         forbidden = initialize_unapplied(complete, keys)

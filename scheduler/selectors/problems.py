@@ -7,6 +7,7 @@ from itertools import takewhile
 
 from scheduler import store
 from scheduler.analysis.causes.provenance import Provenance
+from scheduler.analysis.causes.reported import read_scheduled_condition
 from scheduler.analysis.causes.root_causes import Remedy
 from scheduler.diagnosis.clusters import diagnose_cluster
 from scheduler.diagnosis.disruptions import describe_wait, explain_absent_pod
@@ -53,16 +54,21 @@ def get_observed_us(cluster: Cluster) -> int:
 def load_provenance(cluster: Cluster, state: Simulation) -> Provenance | None:
     """Return what the diagnosis of the snapshot says, and which nodes of `state` have been cordoned since.
 
-    With it, a diagnosis tells what the cluster reported from what edits caused. Return None if there are no edits.
+    With it, a diagnosis tells what the cluster reported from what edits caused. Return None if there are no edits,
+    and no run has placed a pod that the cluster reports as unschedulable.
     """
     log = load_edits(cluster.pk, cluster.seq)
-    if not log.total:
+    if not log.total and not (state.settings.controllers and state.cluster.select("Pod", _is_placed_despite_report)):
         return None
     key = cluster.pk, cluster.created, log.snapshot_seq
     snapshot = _snapshots.get_or_create(key, lambda: _diagnose_snapshot(as_of(cluster, log.snapshot_seq)))
     numbers = {key[2]: edit.number for edit in log.edits if edit.cordons for key in edit.keys}
     new = (name for name in _list_cordoned(state) if name not in snapshot.cordons)
     return replace(snapshot, cordons={name: numbers.get(name, 0) for name in new})
+
+
+def _is_placed_despite_report(pod: Pod) -> bool:
+    return bool(pod.spec.node_name) and read_scheduled_condition(pod) is not None
 
 
 def _list_cordoned(state: Simulation) -> list[str]:

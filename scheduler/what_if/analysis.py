@@ -208,6 +208,7 @@ class Analysis:
                 progress=self.progress,
                 inputs=inputs,
                 amendments=self.question.amendments,
+                named_nodes={*self.question.nodes, *self.question.like},
             )
             if self.question.each and not self._baselines[seed].run.stop:  # together, the domains move every pod
                 self._baselines[seed].count_selected_pods()

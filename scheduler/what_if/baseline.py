@@ -1,7 +1,7 @@
 """The state that a change is compared with: the cluster with controllers on, after it has settled by itself."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from functools import cached_property
 from itertools import product
 from typing import Any
@@ -10,12 +10,13 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
+from scheduler.analysis.causes.evidence import OPERATION_US
 from scheduler.analysis.causes.reported import ReportIndex
 from scheduler.analysis.caveats.records import Caveat, Level, format_title, list_texts
 from scheduler.analysis.playing.due_bindings import find_due_bindings
 from scheduler.analysis.playing.holds import find_stuck_workloads
 from scheduler.analysis.playing.preparation import Preparation
-from scheduler.analysis.playing.resumption import find_resumption
+from scheduler.analysis.playing.resumption import find_resumption, leave_out
 from scheduler.analysis.room.partial_gangs import PartialGang, list_partial_gangs
 from scheduler.analysis.workloads.availability import CoveringBudget, measure_budget
 from scheduler.analysis.workloads.summaries import (
@@ -27,6 +28,7 @@ from scheduler.analysis.workloads.summaries import (
     summarize_workloads,
 )
 from scheduler.analysis.workloads.withdrawn_pods import would_fit
+from scheduler.engine.clock import parse_time
 from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
 from scheduler.engine.commands import CancelScenario, CompleteDeletions, Resume, UpdateObject
 from scheduler.engine.errors import Refused
@@ -72,6 +74,7 @@ class Baseline:
     """
 
     records_pods = False
+    _named_nodes: Container[str] = ()
 
     def __init__(
         self,
@@ -82,7 +85,9 @@ class Baseline:
         progress: Progress | None = None,
         inputs: AutoscalerInputs = NO_AUTOSCALER,
         amendments: Sequence[Amendment] = (),
+        named_nodes: Container[str] = (),
     ) -> None:
+        self._named_nodes = named_nodes
         self._begin(source, max_steps, progress)
         stage = "Settling the cluster"
         self.run = run = Run(source, max_steps=self.max_steps, seed=seed, progress=progress, stage=stage)
@@ -137,7 +142,14 @@ class Baseline:
 
     @cached_property
     def resumption(self) -> Resume:
-        return find_resumption(self.source)
+        """What finishes before the change. That is no long grace period, and not the removal of a named node."""
+        source, found = self.source, find_resumption(self.source)
+
+        def stops_late(pod: Pod) -> bool:
+            return (parse_time(pod.metadata.deletion_timestamp) or 0) > source.now_us + OPERATION_US
+
+        deleted = tuple(name for name in found.deleted_nodes if name not in self._named_nodes)
+        return replace(leave_out(source, found, stops_late), deleted_nodes=deleted)
 
     @cached_property
     def stuck(self) -> set[ObjectKey]:
@@ -313,7 +325,7 @@ class Baseline:
         if placed := self._placed_anyway:
             text = f"{count(placed, 'pod')} that the input lacks or has as Pending would be scheduled anyway."
             yield Caveat.assumption("settled-first", f"{text} The result is compared with the cluster after that.")
-        if not state.pods:
+        if not (state.pods or source.pods):
             yield Caveat.assumption("no-pods", "The input has no pods.")
         if self.injected:
             names = list_some(sorted(map(format_title, self.injected)))

@@ -7,13 +7,18 @@ import random
 import pytest
 
 from scheduler import services
+from scheduler.engine.objects import merge_patch
 from scheduler.manifests.sources import Source
 from scheduler.services.loading.imports import cluster_import
 from tests.agreement.dump_cases import EVENTS, count_replicas, generate_story
-from tests.agreement.run_entry_points import create_cluster, run_to_end
+from tests.agreement.run_entry_points import create_cluster, run_to_end, step_to_end
+from tests.analysis.dumps import at, condition, node, running, workload
+from tests.dashboard.board.edits.editing import import_objects
 from tests.dashboard.kube.client import KubeClient
 from tests.dashboard.roles import create_user
 from tests.sampling import IS_FULL, keep_quick
+from tests.scheduler.commands import run, written
+from tests.what_if import manifests as build
 
 pytestmark = pytest.mark.django_db
 SEEDS = range(int(os.environ.get("TEST_DUMPS", 60 if IS_FULL else len(EVENTS))))
@@ -58,3 +63,30 @@ def test_a_dump_from_the_middle_of_a_run_ends_as_the_run_does(seed):
     dump = take_dump(services.cluster_branch(cluster.pk, seq))
     imported = cluster_import("dump", [Source("dump.json", content=dump)], complete=True).cluster
     assert finish(imported, story.fix) == finish(cluster, story.fix)
+
+
+def test_a_pod_that_waits_for_a_stopping_one_is_no_problem_anywhere(tmp_path, capsys):
+    old = merge_patch(build.pod("old", "a", 3), {"metadata": {"deletionTimestamp": at(25)}, "status": running()})
+    message = "0/1 nodes are available: 1 Insufficient cpu."
+    status = {"conditions": [condition("PodScheduled", "False", 0, reason="Unschedulable", message=message)]}
+    objects = [node("a"), old, build.pod("next", cpu=3) | {"status": status}]
+    assert run(capsys, "simulate", *written(tmp_path, objects), "--fail-on", "pending").status == 0
+    cluster = import_objects(tmp_path, objects)
+    assert step_to_end(cluster).pods["default/next"].node_name == "a"
+    assert run(capsys, "diagnose", "--cluster", cluster.name, "--fail-on", "problems").status == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("way", ["step", "import", "switch", "undo"])
+def test_a_deleted_node_goes_however_the_controllers_start(way):
+    deleted = node("a", deletionTimestamp=at(-5), finalizers=["karpenter.sh/termination"])
+    items = [deleted, node("b", since=0), *workload(("a", running()))]
+    source = Source("dump.json", content=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}).encode())
+    cluster = cluster_import("dump", [source], controllers=way == "import").cluster
+    if way == "switch":
+        services.controllers_switch(cluster.pk, on=True)
+    if way == "undo":
+        step_to_end(cluster)
+        services.undo(cluster.pk)
+    end = step_to_end(cluster)
+    assert ([one.name for one in end.objects("Node")], [pod.node_name for pod in end.pods.values()]) == (["b"], ["b"])

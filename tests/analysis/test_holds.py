@@ -13,7 +13,7 @@ from scheduler.analysis.workloads.summaries import summarize_workloads
 from scheduler.engine.commands import AddObject, DeleteObject, UpdateObject
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.fork import fork
-from tests.analysis.dumps import condition, load, node, play, running, warning, workload
+from tests.analysis.dumps import condition, load, node, play, running, waiting, warning, workload
 from tests.what_if import manifests as build
 
 LABEL = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a", "labels": {"disk": "ssd"}}}
@@ -25,9 +25,9 @@ NO_CLASS = 'pods "web-" is forbidden: no PriorityClass with name gold was found'
 PENDING = {"phase": "Pending", "qosClass": "Burstable"}
 
 
-def refuse(message, **spec):
+def refuse(message, *pods, **spec):
     failure = condition("ReplicaFailure", "True", -600, reason="FailedCreate", message=message)
-    return workload(replicas=1, status={"conditions": [failure]}, **spec)
+    return workload(*pods, replicas=len(pods) + 1, status={"conditions": [failure]}, **spec)
 
 
 def quota(hard, used):
@@ -115,6 +115,17 @@ def test_a_refused_workload_starts_only_when_its_own_obstacle_goes(objects, comm
 )
 def test_a_controller_goes_on_if_the_real_one_has_had_no_time(objects, ready):
     assert count_ready(play(load([node("a"), *objects]))) == ready
+
+
+def test_a_starting_pod_does_not_release_its_workload():
+    assert len(play(load([node("a"), *refuse(WEBHOOK, ("a", waiting(-5)))])).pods) == 1
+
+
+def test_the_deletion_of_the_refusing_webhook_releases_a_workload():
+    kind = "ValidatingWebhookConfiguration"
+    webhook = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": "images"}}
+    state = load([node("a"), *refuse(WEBHOOK), webhook | {"webhooks": [{"name": "images.example.com"}]}])
+    assert count_ready(dry_run(state, [DeleteObject(kind, "", "images")]).after) == 1
 
 
 @pytest.mark.parametrize("are_running", [False, True])

@@ -6,7 +6,7 @@ from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.analysis.playing.stepping import examine_snapshot, needs_controllers
 from scheduler.diagnosis.unsimulated import find_unsimulated
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import DeleteObject
+from scheduler.engine.commands import AdvanceClock, DeleteObject
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.state.disruption import is_ready
@@ -41,6 +41,8 @@ def stop(seconds, node_name="a", **metadata):
         ([waiting(-5), waiting(-60, "CrashLoopBackOff")], [], 0),
         ([waiting(-5), waiting(-60, "CrashLoopBackOff"), running()], [], 2),
         ([running(-200, "False", changed=-10)], [], 0),
+        ([running(-20, "False")], [warning("Pod", "web-0", "Unhealthy", "Readiness probe failed")], 1),
+        ([running(-200, "False")], [warning("Pod", "web-0", "Unhealthy", "Readiness probe failed")], 0),
     ],
 )
 def test_a_young_pod_that_reports_no_failure_becomes_ready(statuses, events, ready):
@@ -115,6 +117,24 @@ def test_nothing_is_resumed_twice():
 def test_what_if_leaves_room_for_the_pod_of_a_lost_node():
     assert ask(LOST, "scale-down", nodes=("b",)).verdict == "fails"
     assert ask(LOST, "apply", [build.deployment("new", 1, 3)]).verdict == "fails"
+
+
+def test_only_the_clock_of_a_mirror_ages_a_dump():
+    state = load(LOST)
+    state.handle(AdvanceClock(NOW_US + 900 * SECOND_US))
+    assert find_resumption(state).evictions
+    state.change_settings(state.settings.replace_coverage(Coverage({"pods": "read"})))
+    assert not find_resumption(state).evictions
+
+
+@pytest.mark.parametrize(("deadline", "verdict"), [(25, "ok"), (21_600, "unknown")])
+def test_what_if_does_not_wait_out_a_long_grace_period(deadline, verdict):
+    assert ask([node("a"), stop(deadline)], "apply", [build.deployment("new", 1, 3)]).verdict == verdict
+
+
+def test_a_question_can_name_a_node_that_is_being_deleted():
+    objects = [node("a", deletionTimestamp=at(-5), **KARPENTER), node("b"), *workload(("a", running()))]
+    assert ask(objects, "drain", nodes=("a",)).verdict == "ok"
 
 
 def test_a_starting_pod_blocks_no_drain():

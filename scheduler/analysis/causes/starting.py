@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from scheduler.analysis.causes.evidence import OPERATION_US, STARTUP_US, Evidence, find_start_us
+from scheduler.analysis.causes.evidence import MINUTE_US, OPERATION_US, STARTUP_US, Evidence, find_start_us
 from scheduler.analysis.causes.reasons import CONTAINER_REASONS, Meaning, classify_event
 from scheduler.analysis.causes.reported import BEFORE_BINDING, ReportedReason, is_pending, list_waiting_containers
 from scheduler.engine.objects import Pod, PodStatus
@@ -18,8 +18,7 @@ def list_kubelet_events(evidence: Evidence, pod: Pod) -> list[ReportedReason]:
 
 def find_failure_event(evidence: Evidence, pod: Pod, events: Iterable[ReportedReason]) -> ReportedReason | None:
     """Return the Event that says why the pod does not start. A retried failure counts once it has had time to start."""
-    since_us = find_start_us(pod)
-    is_young = evidence.is_recent(since_us, STARTUP_US)
+    is_young = evidence.is_recent(find_start_us(pod), STARTUP_US)
     failures = [
         event
         for event in sorted(events, key=lambda event: -(event.at_us or 0))
@@ -28,12 +27,11 @@ def find_failure_event(evidence: Evidence, pod: Pod, events: Iterable[ReportedRe
         and (is_pending(pod) or not event.reason.startswith(("FailedMount", "FailedAttach", "FailedCreate", "Network")))
     ]
     for event in sorted(failures, key=lambda event: match_signature(event.message) is None):
-        is_repeated = event.at_us is not None and since_us is not None and event.at_us - since_us > STARTUP_US // 5
         if (
             match_signature(event.message)
             or classify_event(event.reason).meaning is Meaning.FAULT
             or not is_young
-            or (is_repeated and is_pending(pod))
+            or (is_pending(pod) and _is_late(pod, event))
         ):
             return event
     return None
@@ -70,4 +68,12 @@ def is_starting(evidence: Evidence, pod: Pod) -> bool:
     events = list_kubelet_events(evidence, pod)
     if not has_time_to_start(evidence, pod, events):
         return False
-    return not has_failing_container(pod) and find_failure_event(evidence, pod, events) is None
+    if has_failing_container(pod) or find_failure_event(evidence, pod, events):
+        return False
+    return not any(event.reason == "Unhealthy" and _is_late(pod, event) for event in events)
+
+
+def _is_late(pod: Pod, event: ReportedReason) -> bool:
+    """Return whether the Event came after the first minute, in which failures are common."""
+    since_us = find_start_us(pod)
+    return event.at_us is not None and since_us is not None and event.at_us - since_us > MINUTE_US

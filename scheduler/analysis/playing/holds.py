@@ -14,6 +14,7 @@ from scheduler.analysis.causes.evidence import REACTION_US, Evidence, get_create
 from scheduler.analysis.causes.reported import list_conditions
 from scheduler.analysis.playing.expansion import is_expandable
 from scheduler.analysis.playing.preparation import Preparation, prepare_object
+from scheduler.analysis.playing.resumption import examine_reports
 from scheduler.analysis.playing.visible_events import is_visible
 from scheduler.analysis.workloads.summaries import WorkloadSummary, reports_failure, summarize_workloads
 from scheduler.engine.admission.rejections import RejectionCode, decode_rejection
@@ -27,6 +28,7 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.state.webhooks import list_webhooks
 from scheduler.engine.state.work import Work
 from scheduler.engine.workloads.deployment_conditions import read_conditions
 
@@ -50,8 +52,9 @@ class Hold(NamedTuple):
 
 def build_hold(snapshot: Simulation, summary: WorkloadSummary, refusal: str) -> Hold:
     parties = find_admission_parties(snapshot, summary.key[1], decode_rejection(refusal)) if refusal else ()
-    obstacles = {party.key: snapshot.cluster.get(*party.key) for party in parties if party.role != "holder"}
-    return Hold(summary.members, {pod.uid for pod in summary.pods}, obstacles)
+    keys = [party.key for party in parties if party.role != "holder"]
+    keys += [found.key for found in list_webhooks(snapshot) if ("Webhook", "", found.webhook.name) in keys]
+    return Hold(summary.members, {pod.uid for pod in summary.pods}, {key: snapshot.cluster.get(*key) for key in keys})
 
 
 def has_reported_refusal(state: Simulation) -> bool:
@@ -65,7 +68,7 @@ def _is_refusal(event: KubernetesEvent) -> bool:
 
 def find_stuck_workloads(snapshot: Simulation) -> dict[ObjectKey, str]:
     """Return the top-level owners to hold, each with the refusal that it reports, or ""."""
-    evidence = Evidence(snapshot, lambda _: None, snapshot.now_us)
+    evidence = examine_reports(snapshot)
     get_trial = cache(partial(_create_trial, snapshot))
     stuck = {}
     for summary in summarize_workloads(snapshot).values():

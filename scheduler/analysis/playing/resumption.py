@@ -3,7 +3,9 @@
 What is overdue or reports a failure is not under way: its cause is outside the simulation, so it stays as it is.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+
+from msgspec.structs import replace
 
 from scheduler.analysis.causes.evidence import OPERATION_US, REACTION_US, Evidence, find_condition, find_start_us
 from scheduler.analysis.causes.reported import is_pending
@@ -20,7 +22,7 @@ from scheduler.engine.controllers.resumption import (
     may_start,
     select_remaining,
 )
-from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects import Node, Pod, get_kind
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, uid_of
 from scheduler.engine.simulation.fork import fork
@@ -49,11 +51,28 @@ def may_have_resumption(state: Simulation) -> bool:
     return bool(pods or nodes or _list_deleted_nodes(state) or _list_orphans(state))
 
 
+def examine_reports(state: Simulation, observed_us: int = 0) -> Evidence:
+    """Return what the real cluster has reported. Only a mirror's clock shows when it was last seen."""
+    coverage = state.settings.get_coverage()
+    is_mirrored = get_kind("Pod").resource in coverage.lists and not coverage.read_at
+    return Evidence(state, lambda _: None, max(observed_us, state.now_us) if is_mirrored else observed_us)
+
+
+def leave_out(state: Simulation, command: Resume, is_left: Callable[[Pod], bool]) -> Resume:
+    """Return the command without the timers of these pods."""
+
+    def select[Value](by_pod: dict[str, Value]) -> dict[str, Value]:
+        return {key: value for key, value in by_pod.items() if not (pod := state.pod(key)) or not is_left(pod)}
+
+    starting, stopping, orphans = map(select, (command.starting, command.stopping, command.orphans))
+    return replace(command, starting=starting, stopping=stopping, evictions=select(command.evictions), orphans=orphans)
+
+
 def find_resumption(state: Simulation, observed_us: int = 0) -> Resume:
-    """Return what is under way without a timer. Ages count from `observed_us`, or a later time that the state shows."""
+    """Return what is under way without a timer. `observed_us` is as for `Evidence`."""
     if not may_have_resumption(state):
         return NOTHING
-    evidence = Evidence(state, lambda _: None, max(observed_us, state.now_us))
+    evidence = examine_reports(state, observed_us)
     pods = state.cluster.select("Pod", _is_in_transition)
     nodes: list[Node] = state.cluster.select("Node", _is_troubled) if state.settings.has_node_lifecycle else []
     orphans = map_uids(_list_orphans(state))

@@ -1,6 +1,6 @@
 """What Step does while no pod can be popped: it starts the controllers if needed, and waits for a visible change."""
 
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
@@ -13,7 +13,7 @@ from scheduler.analysis.playing.preparation import (
     prepare_object,
 )
 from scheduler.analysis.playing.quiet_families import list_quiet_owners, note_quiet_owners, survey_families
-from scheduler.analysis.playing.resumption import find_resumption, may_have_resumption
+from scheduler.analysis.playing.resumption import find_resumption, leave_out, may_have_resumption
 from scheduler.analysis.playing.settling import Ending, Failures
 from scheduler.analysis.playing.visible_events import is_visible
 from scheduler.analysis.workloads.summaries import (
@@ -47,7 +47,7 @@ from scheduler.engine.state.disruption import sync_all_budgets
 from scheduler.engine.state.drain_retries import list_unblocked_drains
 from scheduler.engine.state.families import Family, get_families
 from scheduler.engine.state.listing import omits_nodes
-from scheduler.engine.state.owners import MANAGED, guess_deployment
+from scheduler.engine.state.owners import MANAGED, controller_of, guess_deployment
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 _MAX_QUIET_EVENTS = 20_000
@@ -131,7 +131,7 @@ def needs_controllers(state: Simulation, load_facts: LoadFacts) -> bool:
         return bool(_list_released(state, load_facts))
     if has_incomplete_deletions(state) or _awaits_autoscaler(state, load_facts):
         return True
-    if may_have_resumption(state) and would_set_timers(state, load_facts(state).resumption):
+    if may_have_resumption(state) and _would_resume(state, load_facts(state)):
         return True
     has_workloads = any(state.cluster.objects.get(kind) for kind in MANAGED)
     return bool(state.node_timers.drains.blocked or has_workloads) and _have_work(state, load_facts(state))
@@ -173,6 +173,12 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
             state.emit(ReconcilePlanned(*key, state.now_us + max(state.settings.controller_us, 1)))
         return state.take_emitted()
     return force_controllers(state, load_facts, wakes_autoscalers=_awaits_autoscaler(state, load_facts))
+
+
+def _would_resume(state: Simulation, facts: SnapshotFacts) -> bool:
+    if not would_set_timers(state, facts.resumption):
+        return False
+    return would_set_timers(state, _select_resumption(state, facts, _list_held(state, facts, None)))
 
 
 def _have_work(state: Simulation, facts: SnapshotFacts) -> bool:
@@ -286,7 +292,7 @@ def _start_controllers(state: Simulation, facts: SnapshotFacts) -> list[Event]:
 
 
 def _switch_on(
-    state: Simulation, facts: SnapshotFacts, held: Iterable[ObjectKey], busy: Sequence[ObjectKey] | None
+    state: Simulation, facts: SnapshotFacts, held: Collection[ObjectKey], busy: Sequence[ObjectKey] | None
 ) -> list[Event]:
     events = state.switch_controllers(on=True, busy=busy)
     if _has_undeclared_autoscaler(state):
@@ -296,10 +302,16 @@ def _switch_on(
     for key in summarize_workloads(state) if facts.changes else ():
         if key not in facts.workloads:
             inherit_sidecars(state, key)
-    events += state.handle(facts.resumption)
+    events += state.handle(_select_resumption(state, facts, held))
     for key in sorted(held):
         state.emit(Reconciled(*key))  # takes it off the work queue until it changes
     return events + state.take_emitted()
+
+
+def _select_resumption(state: Simulation, facts: SnapshotFacts, held: Collection[ObjectKey]) -> Resume:
+    """Leave out the pods of held workloads, because any change of those would wake their controllers."""
+    owners = set(held)
+    return leave_out(state, facts.resumption, lambda pod: controller_of(pod) in owners) if held else facts.resumption
 
 
 def _has_undeclared_autoscaler(state: Simulation) -> bool:

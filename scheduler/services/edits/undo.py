@@ -13,7 +13,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import read_final_phase, read_termination
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects.base import get_annotations
-from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER
+from scheduler.engine.objects.pods import DELETION_CAUSE, LEFT_TO_CONTROLLER
 from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.scenario import DRAIN
 from scheduler.engine.state.job_failures import JOB_BACKOFF
@@ -196,7 +196,7 @@ def _starts_action(row: Event, earlier: Event | None, before: list[Event]) -> bo
         return bool(row.payload["reason"] == TAINT_EVICTION)
     if row.payload.get("has_stopped"):  # unless the clock moved for it, it went with its node or with other pods
         return earlier is None or earlier.at_us < row.at_us
-    if _ends_held_deletion(row, before):
+    if _ends_held_deletion(row, before) or _ends_termination(row, earlier):
         return False
     played = earlier is not None and earlier.kind == "ScenarioStepPlayed" and not earlier.payload.get("refused")
     if termination := read_termination(row.payload.get("patch")):
@@ -228,7 +228,7 @@ def _is_side_effect(row: Event) -> bool:
     if row.kind == "ObjectPatched" and kind == "Pod":
         if LEFT_TO_CONTROLLER in get_annotations(row.payload["patch"]) or is_report(row.payload["patch"]):
             return True
-        if is_resize_answer(row.payload["patch"]):
+        if is_resize_answer(row.payload["patch"]) or _resumes_deletion(row):
             return True
         status = row.payload["patch"].get("status") or {}
         reasons = {condition.get("reason") for condition in status.get("conditions") or ()}
@@ -236,7 +236,11 @@ def _is_side_effect(row: Event) -> bool:
     if row.kind == "ObjectPatched" and kind == "Job":
         return bool(get_annotations(row.payload["patch"]).get(JOB_BACKOFF))
     dependent_kinds = (*BINDING, "Node", "PodDisruptionBudget", "ResourceClaim", "ControllerRevision")
-    return row.kind == "ObjectPatched" and kind in dependent_kinds
+    return row.kind == "ObjectPatched" and (kind in dependent_kinds or _resumes_deletion(row))
+
+
+def _resumes_deletion(row: Event) -> bool:
+    return get_annotations(row.payload["patch"]) == {DELETION_CAUSE: ""}
 
 
 def _by_controller(row: Event, before: list[Event]) -> bool:
@@ -275,6 +279,12 @@ def _ends_held_deletion(row: Event, before: list[Event]) -> bool:
         return False
     instant = takewhile(lambda earlier: earlier.at_us == row.at_us and earlier.kind != "ScenarioStepPlayed", before)
     return any(earlier.payload.get("has_stopped") or earlier.payload.get("cause") == "evicted" for earlier in instant)
+
+
+def _ends_termination(row: Event, earlier: Event | None) -> bool:
+    """Return whether the event removes a deleted node that Karpenter has just found to be drained."""
+    is_node = row.kind == "ObjectDeleted" and row.object_key.startswith("Node/")
+    return is_node and earlier is not None and earlier.kind == "DrainRetried" and earlier.at_us == row.at_us
 
 
 def _is_exit(row: Event) -> bool:
