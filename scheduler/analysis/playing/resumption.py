@@ -22,8 +22,8 @@ from scheduler.engine.controllers.resumption import (
     may_start,
     select_remaining,
 )
-from scheduler.engine.objects import Node, Pod, get_kind
-from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects import Node, Pod, Taint, get_kind
+from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import is_active, uid_of
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -148,13 +148,19 @@ def _iterate_evictions(evidence: Evidence, node: Node) -> Iterator[tuple[str, tu
     for info in evidence.state.cluster.pods_on(node.name) if taints else ():
         pod, ends_us = info.pod, []
         for taint in taints:
-            seconds, added_us = measure_toleration(pod, [taint]), parse_time(taint.time_added)
+            seconds, added_us = measure_toleration(pod, [taint]), _date_taint(node, taint)
             if seconds is not None and added_us is not None:
                 ends_us.append(max(added_us, find_start_us(pod) or added_us) + seconds * SECOND_US)
             elif seconds:
                 ends_us.append(evidence.now_us + seconds * SECOND_US)
         if ends_us and _is_awaited(evidence, min(ends_us)) and evidence.is_recent(min(ends_us), REACTION_US):
             yield pod.key, (uid_of(pod), min(ends_us))
+
+
+def _date_taint(node: Node, taint: Taint) -> int | None:
+    """Return when the taint was added or, failing that, when the node got the condition that calls for it."""
+    ready = find_condition(node, "Ready") if taint.key == UNREADY_TAINTS.get(get_readiness(node)) else None
+    return parse_time(taint.time_added) or (ready.at_us if ready else None)
 
 
 def _list_changed_nodes(evidence: Evidence, troubled: list[Node]) -> list[str]:
