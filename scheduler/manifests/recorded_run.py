@@ -6,8 +6,10 @@ from typing import Annotated, Any
 import msgspec
 from msgspec.structs import replace
 
+from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.controllers.names import record_name
+from scheduler.engine.controllers.resumption import NOTHING
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import key_of
@@ -16,7 +18,9 @@ from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.actions import LOADABLE_ACTIONS, STORED_ACTIONS
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.node_timers import NodeTimers
 from scheduler.manifests.admit import kind_of
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.sensitive import mask_values
@@ -75,7 +79,7 @@ def _list_left_out(state: Simulation) -> Iterator[str]:
     has_time_passed = state.now_us - state.start_us > len(state.pods)  # pending pods arrive 1 µs apart
     if has_attempts or has_time_passed:
         yield from ("attempts", "backoffs")
-    if has_time_passed or state.node_timers.find_next():
+    if has_time_passed or _has_lost_timers(state):
         yield "running timers"
     if state.node_timers.drains.is_unfinished:
         yield "unfinished drains"
@@ -89,6 +93,17 @@ def _list_left_out(state: Simulation) -> Iterator[str]:
         yield "the event and cycle numbers that decide ties and names"
     elif state.settings.keyed_draws and _has_name_history(state):
         yield "the history that decides new names"
+
+
+def _has_lost_timers(state: Simulation) -> bool:
+    """Return whether the state has timers of pods or nodes that an import would not resume as they are."""
+    if not state.node_timers.find_next():
+        return False
+    imported = fork(state)
+    imported.node_timers = NodeTimers()
+    if (resumption := find_resumption(imported)) != NOTHING:
+        imported.handle(resumption)
+    return imported.node_timers.dump() != state.node_timers.dump()
 
 
 def _has_name_history(state: Simulation) -> bool:

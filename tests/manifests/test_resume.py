@@ -8,11 +8,12 @@ import pytest
 from scheduler import services, store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.sensitive_values import MASK
+from scheduler.engine.settings import Settings
 from scheduler.manifests import record
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sources import Source
-from scheduler.models import Cluster, Event, Job, Pod
+from scheduler.models import Cluster, Event, Job, Node, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services.edits.draws import use_keyed_draws
 from scheduler.services.edits.reruns import edit_at
@@ -150,6 +151,12 @@ def test_an_input_without_one_run_is_imported_as_it_is(export):
     texts = [export(a_cluster(1, 0, 0, seed=seed)).out for seed in (2, 3)]
     both = resume("".join(texts), "both")
     assert ("records 2 runs" in list_warnings(both), store.state_at(both.cluster.pk).seed) == (True, 1)
+
+
+def test_an_export_from_the_start_names_a_timer_that_an_import_would_not_resume(export):
+    cluster = a_cluster(1, 0, 1, settings=Settings(controllers=True))
+    services.objects_delete(cluster.pk, [("Node", "", Node.objects.get(cluster=cluster).name)])
+    assert "leaves out running timers" in export(cluster).err
 
 
 def test_an_export_from_the_middle_says_what_it_leaves_out(export, admin_client):

@@ -14,13 +14,11 @@ from config.write_tracking import get_saved_writes
 from scheduler.analysis.causes.reported import ReportIndex
 from scheduler.analysis.playing.dry_run import DryRun
 from scheduler.analysis.playing.expansion import find_expandable, list_unapplied
-from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.commands import Command, DeleteObject, FailPods, InitializeObjects
 from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.config.policy import check_priorities_apply
-from scheduler.engine.controllers.resumption import NOTHING
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Coverage, Notice, build_omission
@@ -231,9 +229,6 @@ def _import(
             _repeat_failures(stored, simulation, actor, run)
         if run:
             resuming.load_remaining_steps(stored, simulation, run, actor)
-        if settings.controllers and (resumption := find_resumption(simulation)) != NOTHING:
-            execute(stored.pk, resumption, actor=actor)
-            stored.refresh_from_db()
         mark_snapshot(stored)
         if before_commit is not None:
             before_commit(Imported(report, stored))

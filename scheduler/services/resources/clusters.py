@@ -9,7 +9,9 @@ from django.db import IntegrityError, transaction
 
 from scheduler import store
 from scheduler.analysis.playing.expansion import list_unapplied
-from scheduler.engine.commands import InitializeObjects, LoadScenario
+from scheduler.analysis.playing.resumption import find_resumption
+from scheduler.engine.commands import Command, InitializeObjects, LoadScenario
+from scheduler.engine.controllers.resumption import NOTHING
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.objects import ObjectKey
@@ -91,6 +93,8 @@ def cluster_create(
     def finish(stored: Cluster, simulation: Simulation) -> None:
         if not prepared:
             _initialize_objects(stored, simulation, list_unapplied(given), actor)
+        if simulation.settings.controllers and (resumption := find_resumption(simulation)) != NOTHING:
+            _add_to_snapshot(stored, resumption, actor)
         if before_commit is not None:
             before_commit(stored, simulation)
 
@@ -103,9 +107,13 @@ def _initialize_objects(cluster: Cluster, simulation: Simulation, keys: list[Obj
     """Do for hand-written objects what a control plane would have done, such as binding claims, as an import does."""
     command = InitializeObjects(tuple(keys))
     if keys and fork(simulation).handle(command):
-        execute(cluster.pk, command, actor=actor)
-        cluster.refresh_from_db()
-        mark_snapshot(cluster)
+        _add_to_snapshot(cluster, command, actor)
+
+
+def _add_to_snapshot(cluster: Cluster, command: Command, actor: str) -> None:
+    execute(cluster.pk, command, actor=actor)
+    cluster.refresh_from_db()
+    mark_snapshot(cluster)
 
 
 def save_empty_cluster(cluster: Cluster, actor: str) -> None:
