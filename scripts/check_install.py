@@ -158,7 +158,7 @@ def _check_own_scheduler(podium: Path, env: dict[str, str]) -> None:
 def check_assistant(podium: Path, env: dict[str, str], dump: Path = DUMP) -> None:
     """Diagnose a real dump through `podium mcp`, and try a wrong and a right fix for its quota."""
     wire = Path(env["HOME"], "stdout.jsonl")
-    arguments = ["-c", '"$0" mcp -f "$1" | tee "$2"', str(podium), str(dump), str(wire)]
+    arguments = ["-c", '"$0" mcp -f "$1" --complete | tee "$2"', str(podium), str(dump), str(wire)]
     fixes = [({"pods": "8"}, "no improvement", "still short"), ({"pods": "8", "requests.cpu": "2"}, "better", "fixed")]
 
     async def ask() -> None:

@@ -55,7 +55,8 @@ def _update_example(example: re.Match[str]) -> str:
 def _update_trial(example: re.Match[str]) -> str:
     from tests.scheduler.assistant_client import Assistant  # imports the models
 
-    result = Assistant("-f", "tests/data/real-1.36/all.json.gz").call("try_changes", **json.loads(example["arguments"]))
+    assistant = Assistant("-f", "tests/data/real-1.36/all.json.gz", "--complete")
+    result = assistant.call("try_changes", **json.loads(example["arguments"]))
     answer = result.content[0].text.partition("```text\n")[2].partition("\nstill short: ")[0]
     lines = (textwrap.fill(line, 100, subsequent_indent="  ") for line in answer.splitlines())
     return example[1] + "\n".join([*lines, "…\n"])

@@ -10,6 +10,7 @@ from typing import Any
 
 from django.core.management.base import CommandError
 
+from scheduler.engine.notices import Coverage
 from scheduler.management import offline
 from scheduler.management.assistant.cluster import ClusterSource
 from scheduler.management.autoscaler_options import add_autoscaler_options
@@ -18,6 +19,7 @@ from scheduler.management.operator_files import add_operators_option
 from scheduler.management.output import USAGE_ERROR
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.sources import STDIN
+from scheduler.what_if.question import COMPLETE_HELP
 
 _INSTALL = """\
 this command needs the optional extra "mcp". Install Podium again, with pipx, uv tool or pip:
@@ -39,6 +41,7 @@ examples:
     def add_arguments(self, parser: ArgumentParser) -> None:
         offline.add_arguments(parser, formats=(), requires_files=False)
         parser.add_argument("--anonymise", action="store_true", help="replace names and omit the cluster's messages")
+        parser.add_argument("--complete", action="store_true", help=COMPLETE_HELP)
         add_operators_option(parser)
         add_autoscaler_options(parser)
 
@@ -56,10 +59,15 @@ examples:
         with redirect_stdout(sys.stderr):  # a plugin may print
             super().handle(*args, **options)
 
+    def _read_with_coverage(self, options: dict[str, Any]) -> offline.Input:
+        given = self.read_input(options)
+        coverage = given.settings.get_coverage().merge(Coverage(is_whole=options["complete"]))
+        return replace(given, settings=given.settings.replace_coverage(coverage))
+
     def read_and_answer(self, options: dict[str, Any]) -> None:
         from scheduler.management.assistant.server import serve  # needs the extra
 
-        source = ClusterSource(partial(self.read_input, options), anonymises=options["anonymise"])
+        source = ClusterSource(partial(self._read_with_coverage, options), anonymises=options["anonymise"])
         if options["filename"] or options["cluster"] is not None:
             source.load()
         else:

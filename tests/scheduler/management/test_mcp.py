@@ -56,7 +56,7 @@ def shop(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def real():
-    return Assistant("-f", DUMP)
+    return Assistant("-f", DUMP, "--complete")
 
 
 @pytest.mark.sweep
