@@ -25,6 +25,6 @@ def test_what_the_migration_writes_is_what_the_log_says_of_itself():
     told = list(rows.values_list("kind", *COLUMNS))
     assert {"PodMoved", "PodUnqueued", "CycleStarted", "CycleFinished"} <= {kind for kind, *_ in told}
     rows.update(**dict.fromkeys(COLUMNS, ""))
-    apps = MigrationLoader(None).project_state(("scheduler", "0002_moves_and_tally")).apps
+    apps = MigrationLoader(None, replace_migrations=False).project_state(("scheduler", "0002_moves_and_tally")).apps
     import_module("scheduler.migrations.0002_moves_and_tally").fill(apps, None)
     assert list(rows.values_list("kind", *COLUMNS)) == told

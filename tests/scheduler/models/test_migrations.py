@@ -1,10 +1,13 @@
-"""Upgrading a database with users and branches from the schema of the first release."""
+"""Upgrading a database from the schema of the first release, and creating a new one with the squashed migration."""
+
+import re
 
 import pytest
 from django.contrib.auth.models import Permission, User
 from django.core.management import call_command
 from django.db import connection
 from django.db.migrations.executor import MigrationExecutor
+from django.test.utils import CaptureQueriesContext
 
 from scheduler.models import Cluster
 from scheduler.services.accounts.access import may_view_sensitive
@@ -12,6 +15,37 @@ from scheduler.services.accounts.access import may_view_sensitive
 
 def upgrade():
     call_command("migrate", verbosity=0)
+
+
+def describe_schema() -> dict[str, object]:
+    """Return each table's columns and constraints, and SQLite's statistics. SQLite moves a column that it alters."""
+    introspection, schema = connection.introspection, {}
+    with connection.cursor() as cursor:
+        for table in introspection.table_names(cursor):
+            columns = introspection.get_table_description(cursor, table)
+            constraints = introspection.get_constraints(cursor, table).items()
+            named = (f"{re.sub(r'^(fk|__unnamed_constraint)_.*', '', name)} {rule}" for name, rule in constraints)
+            schema[table] = sorted(columns), sorted(named)
+        if connection.vendor == "sqlite":
+            schema["statistics"] = sorted(cursor.execute("SELECT * FROM sqlite_stat1").fetchall())
+    return schema
+
+
+@pytest.mark.slow
+@pytest.mark.database_specific
+def test_the_squashed_migration_creates_what_those_that_it_replaces_do(transactional_db):
+    call_command("migrate", "scheduler", "zero", verbosity=0)
+    with CaptureQueriesContext(connection) as queries:
+        call_command("migrate", "scheduler", "0001_squashed_0055", verbosity=0)
+    statements = [query["sql"] for query in queries]
+    until_commit = statements[: statements.index("COMMIT")]
+    assert any(sql.startswith('INSERT INTO "django_migrations"') for sql in until_commit), "it can be interrupted"
+    upgrade()
+    squashed = describe_schema()
+    call_command("migrate", "scheduler", "zero", verbosity=0)
+    call_command("migrate", "scheduler", "0001_initial", verbosity=0)
+    upgrade()
+    assert describe_schema() == squashed
 
 
 @pytest.fixture
