@@ -1,8 +1,10 @@
 """Collects and serves static files under content-hashed names, including plotly.js from the plotly package."""
 
+import posixpath
 import re
 from base64 import b64encode
 from collections.abc import Callable, Iterator
+from functools import partial
 from hashlib import sha256
 from io import BytesIO
 from pathlib import Path
@@ -45,6 +47,7 @@ MODULE_PATTERNS = [
     (re.compile(r"""(?P<matched>import\s*["'](?P<url>[./].*?)["']\s*;)"""), 'import"%(url)s";'),
     (re.compile(r"""(?P<matched>import\(["'](?P<url>.*?)["']\))"""), 'import("%(url)s")'),
 ]
+_BLOCK_COMMENT = re.compile(r"/\*.*?\*/", re.DOTALL)
 STYLES = "css/podium.css"
 IMPORT = re.compile(rb'@import url\("(.+)"\);')
 
@@ -53,13 +56,21 @@ class NotCollectedError(ValueError):
     """Raised for a static file that `collectstatic` had not seen when this process started."""
 
 
+type _Sources = dict[str, tuple[Storage, str]]
+
+
+def _read_source(paths: _Sources, name: str) -> bytes:
+    storage, path = paths[name]
+    return Path(storage.path(path)).read_bytes()
+
+
 class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore[misc]
     """Static file storage that also hashes the names in JavaScript imports, and compresses files at collectstatic.
 
     Only Podium's scripts are searched for imports: plotly.js and Django's admin have none, and would take seconds.
     """
 
-    max_post_process_passes = 20  # a pass settles one level of imports; a file that imports in a circle would never end
+    max_post_process_passes = 20  # a file that imports in a circle would never end
     patterns = (
         ("*.css", dict(CompressedManifestStaticFilesStorage.patterns)["*.css"]),
         *((glob, [(regex.pattern, template) for regex, template in MODULE_PATTERNS]) for glob in SCRIPTS),
@@ -72,13 +83,9 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
             advice = f"Run `{PROGRAM} collectstatic`, and restart the server."
             raise NotCollectedError(f"The static file {name} has not been collected. {advice}") from None
 
-    def post_process(self, paths: dict[str, tuple[Storage, str]], dry_run: bool = False, **options: Any) -> Any:
+    def post_process(self, paths: _Sources, dry_run: bool = False, **options: Any) -> Any:
         """Before hashing, trim plotly.js and inline the main stylesheet's imports, which saves fifty requests."""
-
-        def read(name: str) -> bytes:
-            storage, path = paths[name]
-            return Path(storage.path(path)).read_bytes()
-
+        read = partial(_read_source, paths)
         rewriters: dict[str, Callable[[bytes], bytes]] = {
             STYLES: lambda styles: IMPORT.sub(lambda found: read(f"css/{found[1].decode()}"), styles),
             PLOTLY_NAME: lambda bundle: trim_bundle(bundle.decode()).encode(),
@@ -88,6 +95,32 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
             self.delete(name)
             paths = {**paths, name: (self, self.save(name, ContentFile(content)))}
         return super().post_process(paths, dry_run=dry_run, **options)
+
+    def _post_process(self, paths: _Sources, *arguments: Any) -> Iterator[Any]:
+        """Hash each file after its imports. In Django's order, each level of imports takes a pass over all files."""
+        for name in self._sort_by_imports(paths):
+            yield from super()._post_process({name: paths[name]}, *arguments)
+
+    def _sort_by_imports(self, paths: _Sources) -> list[str]:
+        """Return the names so that a file follows those that it refers to, unless they form a circle."""
+        unseen, ordered = set(paths), list[str]()
+
+        def add(name: str) -> None:
+            if name in unseen:
+                unseen.remove(name)
+                for url in self._list_references(paths, name):
+                    add(posixpath.normpath(posixpath.join(posixpath.dirname(name), url)))
+                ordered.append(name)
+
+        for name in paths:
+            add(name)
+        return ordered
+
+    def _list_references(self, paths: _Sources, name: str) -> Iterator[str]:
+        for glob, patterns in self._patterns.items():
+            if matches_patterns(name, [glob]):
+                code = _BLOCK_COMMENT.sub("", _read_source(paths, name).decode(errors="replace"))
+                yield from (found["url"] for regex, *_ in patterns for found in regex.finditer(code))
 
 
 class StaticFilesMiddleware(WhiteNoiseMiddleware):  # type: ignore[misc]

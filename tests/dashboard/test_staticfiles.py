@@ -35,7 +35,10 @@ def test_the_allowed_style_is_the_one_of_the_bundle():
 
 
 @pytest.mark.slow
-def test_collected_files_are_hashed_compressed_and_import_one_another_by_their_hashed_names(tmp_path, settings):
+def test_collected_files_are_hashed_compressed_and_import_one_another_by_their_hashed_names(
+    tmp_path, settings, monkeypatch
+):
+    monkeypatch.setattr(ManifestStaticFiles, "max_post_process_passes", 1)  # it only confirms the first
     storages = {**settings.STORAGES, "staticfiles": {"BACKEND": "dashboard.staticfiles.ManifestStaticFiles"}}
     with override_settings(STATIC_ROOT=tmp_path, STORAGES=storages):
         call_command("collectstatic", interactive=False, verbosity=0)
