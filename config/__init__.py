@@ -1,7 +1,7 @@
 """Django settings, URL configuration and entry points."""
 
 import os
-from typing import Any
+lazy from typing import Any
 
 __all__ = ["celery_app"]
 __version__ = "0.10.0"

@@ -68,13 +68,15 @@ def preview_as_utf8(data: bytes) -> bytes:
 
 def _detect_encoding(data: Data) -> str:
     """Return the name of a codec. Where nothing shows another, it is UTF-8, whose check then locates what is wrong."""
+    sample = data[:_EXAMINED_BYTES]
+    if sample.isascii() and b"\0" not in sample:  # chardet is slow to load, and takes DEL for a sign of a code page
+        return "utf-8"
     # A manifest's ASCII would outweigh its few other words. UTF-16 needs each byte to stay at an odd or even offset.
-    sample = _ASCII_WORDS.sub(lambda words: b" " * (2 + len(words[0]) % 2), data[:_EXAMINED_BYTES])
+    sample = _ASCII_WORDS.sub(lambda words: b" " * (2 + len(words[0]) % 2), sample)
     encoding = chardet.detect(
         sample, max_bytes=_EXAMINED_BYTES, include_encodings=(*_UTF8, *_UTF16, *_CODE_PAGES), compat_names=False
     )["encoding"]
-    # chardet names a code page even for ASCII, if that has the character DEL.
-    return "utf-8" if encoding is None or (encoding in _CODE_PAGES and sample.isascii()) else encoding
+    return encoding or "utf-8"
 
 
 def _transcode(name: str, data: Data, encoding: str) -> Data:

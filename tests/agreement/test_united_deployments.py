@@ -8,7 +8,7 @@ from typing import NamedTuple
 import pytest
 import yaml
 
-from config.cli import COMMANDS
+from config.command_list import COMMANDS
 from scheduler import services
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import get_kind, kind_of

@@ -6,7 +6,7 @@ from typing import Any
 import shtab
 from django.core.management import CommandParser, load_command_class
 
-from config.cli import GROUPS
+from config.command_list import GROUPS
 from config.usage_errors import list_parsers
 from scheduler.management.offline_command import HelpFormatter
 from scheduler.management.output import PodiumCommand
