@@ -20,12 +20,14 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+import psutil
+
 if not __package__:  # run by its path
     sys.path[0] = str(Path(__file__).resolve().parents[1])
 
 from scripts.measure_run import database
 from scripts.support import ROOT
-from scripts.support.processes import stop_on_sigterm
+from scripts.support.processes import read_command_name, stop_on_sigterm
 from scripts.support.server import Server, run_server
 from scripts.support.temporary import use_settings
 
@@ -219,13 +221,12 @@ def below(root: int) -> Iterator[tuple[int, str, int]]:
     for pid in parents:
         if pid != root and is_below(pid, root, parents):
             try:
-                words = Path(f"/proc/{pid}/cmdline").read_bytes().decode(errors="replace").split("\0")
+                name = read_command_name(pid)
                 resident = re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())
-            except OSError:
+            except OSError, psutil.Error:
                 continue
-            at = next((index for index, word in enumerate(words) if word.endswith("manage.py")), None)
-            if at is not None and resident:
-                yield pid, words[at + 1], int(resident[1])
+            if name and resident:
+                yield pid, name, int(resident[1])
 
 
 def is_below(pid: int, root: int, parents: dict[int, int]) -> bool:

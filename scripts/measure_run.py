@@ -32,7 +32,7 @@ if not __package__:  # run by its path
 from scripts.openb import manifests
 from scripts.support import ROOT
 from scripts.support.browser import create_context, create_page, launch_chromium
-from scripts.support.processes import stop_on_sigterm
+from scripts.support.processes import read_command_name, stop_on_sigterm
 from scripts.support.server import Server, run_server
 from scripts.support.temporary import use_settings
 
@@ -281,9 +281,8 @@ def cpu_seconds(up: int) -> Counter[str]:
 def processes(up: int) -> Iterator[tuple[str, Path]]:
     """Yield the command (web, runner or worker) and the /proc directory of each `manage.py` process below pid `up`."""
     for process in descendants(up):
-        words = Path(f"/proc/{process}/cmdline").read_text().split("\0")
-        if len(words) > 2 and words[1].endswith("manage.py"):
-            yield words[2], Path(f"/proc/{process}")
+        if name := read_command_name(process):
+            yield name, Path(f"/proc/{process}")
 
 
 def descendants(process: int) -> Iterator[int]:

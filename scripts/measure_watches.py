@@ -18,6 +18,7 @@ if not __package__:  # run by its path
 
 from scripts.measure_loop.clusters import make_cluster
 from scripts.support import ROOT
+from scripts.support.processes import read_command_name
 from scripts.support.server import Server, connect_client, run_server
 
 _IDLE_WATCHES, _ALLOWED_WATCHES, _MAX_RATIO, _MAX_BYTES = 20, 100, 0.35, 1 << 30
@@ -34,7 +35,7 @@ class _Watches(ExitStack):
         self._address = f"{root}/api/v1/pods"
         self._pods = len(self._http.get(self._address).json()["items"])
         self._lines: list[Iterator[bytes]] = []  # a reader that is dropped closes its connection
-        self.web = next(process for process in server.up.children() if "web" in process.cmdline())
+        self.web = next(process for process in server.up.children() if read_command_name(process.pid) == "web")
 
     def open(self) -> None:
         """Open one, and read its first list."""

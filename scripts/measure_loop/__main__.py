@@ -17,6 +17,7 @@ from statistics import median
 from scripts.measure_loop.client import LoopBoard, measure_action, serve_boards
 from scripts.measure_loop.clusters import make_cluster, make_history
 from scripts.support import ROOT
+from scripts.support.processes import read_command_name
 from scripts.support.server import Server
 
 _Action = Callable[..., None]
@@ -159,7 +160,8 @@ def _play_round(checkout: Path, part: str) -> tuple[list[LoopBoard], int]:
     with serve_boards(checkout, load, sizes) as boards:
         play(partial(measure_action, boards))
         server = boards[0].server
-        memory = max(process.memory_info().rss for process in server.processes if "web" in process.cmdline()) >> 20
+        web = (process for process in server.processes if read_command_name(process.pid) == "web")
+        memory = max(process.memory_info().rss for process in web) >> 20
     return boards, memory
 
 

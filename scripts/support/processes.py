@@ -6,6 +6,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from itertools import pairwise
 
 import psutil
 
@@ -27,6 +28,18 @@ def wait_until(
             raise TimeoutError(f"Expected within {patience:g} s: {describe()}")
         time.sleep(interval)
     return time.monotonic() - began
+
+
+def read_command_name(pid: int) -> str:
+    """Return the command that a process of a checkout runs, such as `web`, or "" for another program.
+
+    A fork has its parent's command line, and says its command in its name. Raises `psutil.Error`.
+    """
+    process = psutil.Process(pid)
+    program, _, name = process.name().partition(" ")
+    if program == "podium" and name:
+        return name
+    return next((name for word, name in pairwise(process.cmdline()) if word.endswith("manage.py")), "")
 
 
 def find_free_port() -> int:

@@ -69,11 +69,14 @@ class Server:
                 [sys.executable, "manage.py", "up"], cwd=self.checkout, env=env, stdout=log, stderr=log
             )
 
-    def is_ready(self) -> bool:
+    def has_printed_link(self) -> bool:
         log = (self.home / "up.log").read_text()
         if self.up.poll() is not None:
             raise RuntimeError(f"`podium up` ended:\n{log}")
-        return "/login/" in log and self.http.get(f"{self.site}/healthz", timeout=PATIENCE_SECONDS).ok
+        return "/login/" in log
+
+    def is_ready(self) -> bool:
+        return self.has_printed_link() and self.http.get(f"{self.site}/healthz", timeout=PATIENCE_SECONDS).ok
 
     def log_in(self) -> None:
         wait_until(self.is_ready, 1)
@@ -122,18 +125,29 @@ class Server:
 
 
 @contextmanager
+def start_server(checkout: Path, home: str, up_env: dict[str, str] | None = None) -> Iterator[Server]:
+    """Yield a server that may not answer yet, and stop it afterwards."""
+    server = Server(checkout, home, find_free_port(), up_env)
+    try:
+        yield server
+    finally:
+        with suppress(psutil.NoSuchProcess):
+            server.up.terminate()
+            server.up.wait(60)
+        if "Traceback" in (log := (server.home / "up.log").read_text()):
+            print(log, file=sys.stderr)
+
+
+@contextmanager
 def run_server(checkout: Path, up_env: dict[str, str] | None = None) -> Iterator[Server]:
-    with stop_on_sigterm(), tempfile.TemporaryDirectory(prefix="podium-up-") as home:
-        server = Server(checkout, home, find_free_port(), up_env)
-        try:
-            server.log_in()
-            yield server
-        finally:
-            with suppress(psutil.NoSuchProcess):
-                server.up.terminate()
-                server.up.wait(60)
-            if "Traceback" in (log := (server.home / "up.log").read_text()):
-                print(log, file=sys.stderr)
+    """Yield a server with a new data directory, and an administrator logged in."""
+    with (
+        stop_on_sigterm(),
+        tempfile.TemporaryDirectory(prefix="podium-up-") as home,
+        start_server(checkout, home, up_env) as server,
+    ):
+        server.log_in()
+        yield server
 
 
 def connect_client(server: Server, name: str) -> tuple[requests.Session, str]:

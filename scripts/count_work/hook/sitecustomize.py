@@ -36,7 +36,7 @@ def _start_counting() -> None:
         file.truncate(_COUNTER_BYTES)
         counts = memoryview(mmap.mmap(file.fileno(), 0)).cast("q")
     names = stem.with_suffix(".names").open("wb", buffering=0)
-    names.write(f"{_ROLE}\n".encode())
+    names.write(f"{_get_role()}\n".encode())
     free_slots = itertools.count()
     slots: dict[int, int] = {}  # by id(), because hashing code is slow
     kept: list[CodeType] = []  # so that no id is reused
@@ -66,7 +66,18 @@ def _start_counting() -> None:
     sys.settrace(count_call)
 
 
-_ROLE = sys.argv[1] if len(sys.argv) > 1 else "python"
-if _ROLE != "up":  # it only supervises, and counting would slow its migrations
+def _get_role() -> str:
+    return sys.argv[1] if len(sys.argv) > 1 else "python"
+
+
+def _count_after_fork(*_: object) -> None:
+    """Start counting as soon as the process has its role, which a fork of `up` takes later."""
+    if _get_role() == "up":
+        sys.settrace(_count_after_fork)
+    else:
+        _start_counting()
+
+
+if _get_role() != "up":  # it only supervises, and counting would slow its migrations
     _start_counting()
-    os.register_at_fork(after_in_child=_start_counting)
+os.register_at_fork(after_in_child=_count_after_fork)

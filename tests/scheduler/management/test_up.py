@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPSConnection
 from http.cookiejar import CookieJar
+from itertools import repeat
 from pathlib import Path
 from unittest.mock import Mock
 from urllib.error import HTTPError
@@ -45,6 +46,11 @@ def free_port() -> int:
 def environment(home: Path, **changes: str) -> dict[str, str]:
     cleared = {key: value for key, value in os.environ.items() if key not in ("REDIS_URL", "DATABASE_URL", "HOST")}
     return {**cleared, "PODIUM_HOME": str(home), "PORT": str(free_port()), **changes}
+
+
+def read_name(pid: int | str) -> str:
+    """Return the name of a process, which tells a fork from its parent, and its command line."""
+    return "".join(Path(f"/proc/{pid}/{file}").read_text() for file in ("comm", "cmdline"))
 
 
 class Up:
@@ -90,19 +96,19 @@ class Up:
             return client.getresponse().read()
 
     def descendants(self) -> dict[int, str]:
-        """Every process below this one, with its command line."""
+        """Every process below this one, with its name."""
         found, parents = {}, [self.process.pid]
         while parents:
             for task in Path(f"/proc/{parents.pop()}/task").glob("*/children"):
                 for pid in map(int, task.read_text().split()):
-                    found[pid] = Path(f"/proc/{pid}/cmdline").read_text().replace("\0", " ")
+                    found[pid] = read_name(pid)
                     parents.append(pid)
         return found
 
     def child(self, name: str) -> int | None:
         """The pid of one of the four children, None while it does not run."""
         own = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
-        return next((int(pid) for pid in own if name in Path(f"/proc/{pid}/cmdline").read_text()), None)
+        return next((int(pid) for pid in own if name in read_name(pid)), None)
 
     def stop(self, number: signal.Signals = signal.SIGINT) -> int:
         if self.process.poll() is None:
@@ -184,7 +190,7 @@ def test_up_starts_everything_and_stops_it_without_orphans(up):
     password = next(line.split()[-1] for line in first.lines if " admin  " in line)
     assert len(password) >= 12
     names = " ".join(first.descendants().values())
-    assert all(part in names for part in (SERVER, "manage.py worker", "manage.py runner", "manage.py web"))
+    assert all(part in names for part in (SERVER, "podium worker", "podium runner", "podium web"))
     pids = list(first.descendants())
     assert first.stop(signal.SIGINT) == 0
     wait_until(lambda: gone(pids), 5)
@@ -423,6 +429,24 @@ def test_a_web_server_that_keeps_crashing_ends_the_start(starting, monkeypatch):
     starting.supervisor.start(supervisor.Child("web", ["false"]))
     with pytest.raises(StartError, match="Cannot start the web server"):
         starting.wait_for_web()
+
+
+@pytest.mark.parametrize(("command", "heartbeats"), [("sleep", [False, False, True]), ("false", repeat(False))])
+def test_the_link_waits_for_a_worker_unless_it_crashes(starting, monkeypatch, command, heartbeats):
+    monkeypatch.setattr(up_command, "alive", alive := Mock(side_effect=heartbeats))
+    starting.supervisor.start(worker := supervisor.Child("worker", [command, "60"]))
+    assert starting.wait_for_heartbeat("worker")
+    assert worker.crashes if command == "false" else alive.call_count == 3
+
+
+@pytest.mark.parametrize(("name", "is_pooled"), [("web", True), ("worker", False)])
+def test_only_the_forked_web_process_has_a_pool(monkeypatch, name, is_pooled):
+    database = {"ENGINE": "config.backends.postgresql", "OPTIONS": {}}
+    monkeypatch.setattr(up_command, "settings", Mock(DATABASES={"default": database}))
+    monkeypatch.setattr(up_command, "run_command", Mock())
+    monkeypatch.setattr(sys, "argv", [])
+    up_command._run_forked(name)
+    assert ("pool" in database["OPTIONS"]) == is_pooled
 
 
 @pytest.mark.slow
