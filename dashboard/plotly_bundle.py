@@ -10,8 +10,8 @@ TRACES = ("bar", "heatmap", "sankey")  # scatter is part of the core
 # The names by which each known bundle wraps its CommonJS and ECMAScript modules. To add a release, read the end of its
 # first long line, and run the browser tests.
 _WRAPPERS = {"plotly.js v4.4.0": ("K", "La")}
-_NAME = r"[\w$]+"
-_CALL = re.compile(rf"(?<![\w$.])({_NAME})\(\)")
+_NAME = r"[\w$]++"
+_CALL = re.compile(rf"(?<![\w$.])({_NAME})\(\)", re.ASCII)
 _REGISTERED = re.compile(rf"(?<=\.register\(\[)(?:{_NAME}\(\),?)+(?=\]\))")
 
 
@@ -23,7 +23,7 @@ def trim_bundle(source: str) -> str:
     common, ecma = wrappers
     # A part is a CommonJS module with the ECMAScript modules that follow it. The last also has the licence notices.
     head, *parts = re.split(rf"(?=var {_NAME}={common}\()", source)
-    definition = re.compile(rf"(?<![\w$])({_NAME})=(?:{common}|{ecma})\(")
+    definition = re.compile(rf"(?<![\w$])({_NAME})=(?:{common}|{ecma})\(", re.ASCII)
     places = {name: place for place, part in enumerate(parts) for name in definition.findall(part)}
 
     def is_drawn(name: str) -> bool:
