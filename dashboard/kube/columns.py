@@ -32,7 +32,7 @@ def format_age(manifest: Manifest, path: str, now_us: int) -> str:
 
 
 def _read(path: str, default: Any = 0) -> Cell:
-    return lambda manifest: dig(manifest, path) if dig(manifest, path) not in (None, "") else default
+    return lambda manifest: value if (value := dig(manifest, path)) not in (None, "") else default
 
 
 def _count(path: str) -> Cell:
@@ -85,7 +85,8 @@ def _count_ready_containers(pod: Manifest) -> str:
 
 
 def _list_statuses(pod: Manifest) -> list[Manifest]:
-    return [*dig(pod, "status.initContainerStatuses", []), *dig(pod, "status.containerStatuses", [])]
+    status = pod.get("status", {})
+    return [*status.get("initContainerStatuses", ()), *status.get("containerStatuses", ())]
 
 
 def _format_pod_status(pod: Manifest) -> str:
