@@ -19,6 +19,8 @@ class Fork(ForkProcess):
     Its command line is its parent's, so `top` and `ps -e` show it as `podium NAME`. It keeps the parent's open files.
     """
 
+    pid: int
+
     def __init__(self, name: str, function: Callable[[], None], prepare: Callable[[], None]) -> None:
         super().__init__(name=name)
         self._function, self._prepare = function, prepare
