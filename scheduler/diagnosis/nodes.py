@@ -133,6 +133,10 @@ def _trace_unready(evidence: Evidence, node: Node, ready: ReportedReason) -> Roo
             return replace(absent, since_us=ready.at_us).prepend(Link(text, subject=key))
         advice = match[0].advice if match else "Read the logs of the kubelet and the container runtime on the node."
         return replace(cause, advice=advice, path=tuple(_list_warnings(evidence, key)))
+    return evidence.remember(("unreachable", node.name), lambda: _advise_on_unreachable(evidence, node, cause))
+
+
+def _advise_on_unreachable(evidence: Evidence, node: Node, cause: RootCause) -> RootCause:
     owners = (get_controller(pod) for pod in _list_movable(evidence, node))
     waiting = ["StatefulSet pods"] * any(owner and owner.kind == "StatefulSet" for owner in owners)
     waiting += ["attached volumes"] * bool(evidence.list_node_attachments(node.name))

@@ -14,7 +14,7 @@ from scheduler.analysis.causes.reasons import classify_event
 from scheduler.analysis.causes.reported import ReportedReason
 from scheduler.analysis.causes.root_causes import Link, Prognosis, Remedy, RootCause, format_key
 from scheduler.analysis.room import blockers
-from scheduler.analysis.room.preview import remove_pods
+from scheduler.analysis.room.suspects import Suspects
 from scheduler.diagnosis.components import find_running_pod
 from scheduler.diagnosis.custom_resources import QUEUE_LABEL, trace_holders
 from scheduler.diagnosis.default_requests import advise_on_default_requests
@@ -72,7 +72,7 @@ def trace_unschedulable(evidence: Evidence, cycle: Cycle, conflict: Conflict | N
             text, advice, code="gang", subject=group.key, title=title, source="simulated", variant=group.name
         )
         return
-    if terminating := blockers.find_blockers(state, pod, evidence.terminating):
+    if terminating := _suspect_terminating(evidence).find_blockers(pod):
         text = (
             f"Terminating pods still occupy the nodes that it needs: {list_names(other.key for other in terminating)}."
         )
@@ -121,13 +121,11 @@ def _trace_resource(evidence: Evidence, resource: str, conflict: Conflict | None
 def _trace_nodes(evidence: Evidence, cycle: Cycle) -> Iterator[RootCause]:
     """Yield the causes of the nodes that would take the pod if they were healthy and not cordoned."""
     nodes, proviso = _list_unavailable_nodes(cycle), ""
-    if not nodes and (leaving := _list_pods_leaving_closed_nodes(evidence, cycle)):
-        without = remove_pods(evidence.state.cluster, leaving).snapshot()
-        emptied = evidence.state.new_cycle(cycle.pod.pod, snapshot=without, all_nodes=True).run_filters()
+    if not nodes and evidence.terminating and (leaving := _suspect_terminating(evidence, _find_closed(cycle))).pods:
+        emptied = leaving.filter_without(cycle.pod.pod)
         if len(emptied.feasible):  # it only waits for those pods
             return
-        closed = {pod.node_name for pod in leaving}
-        nodes = [node for node in _list_unavailable_nodes(emptied) if node.name in closed]
+        nodes = [node for node in _list_unavailable_nodes(emptied) if node.name in leaving.nodes]
         proviso = ", once the Terminating pods there are gone"
     names = tuple(node.name for node in nodes)
     are_starting = all(name_closure(node) == "starting" for node in nodes)
@@ -153,13 +151,16 @@ def _list_unavailable_nodes(cycle: Cycle) -> list[Node]:
     return list(filter(is_only_unavailable, suitable))
 
 
-def _list_pods_leaving_closed_nodes(evidence: Evidence, cycle: Cycle) -> list[Pod]:
-    """Return the Terminating pods of the nodes whose state rejects the pod. A lost node keeps them until it is back."""
-    if not evidence.terminating:
-        return []
+def _find_closed(cycle: Cycle) -> frozenset[str]:
+    """Return the nodes whose state rejects the pod. A lost node keeps its Terminating pods until it is back."""
     failures = (failure for failure in find_failures(cycle) if failure.reason.code in NODE_STATE_REASONS)
-    closed = set(compress(cycle.snapshot.names, union_rows(failures, len(cycle.snapshot))))
-    return [pod for pod in evidence.terminating if pod.node_name in closed]
+    return frozenset(compress(cycle.snapshot.names, union_rows(failures, len(cycle.snapshot))))
+
+
+def _suspect_terminating(evidence: Evidence, nodes: frozenset[str] | None = None) -> Suspects:
+    """Return the Terminating pods of these nodes, or of all."""
+    pods = (pod for pod in evidence.terminating if nodes is None or pod.node_name in nodes)
+    return evidence.remember(("terminating", nodes), lambda: Suspects(evidence.state, list(pods)))
 
 
 def _trace_template(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> Iterator[RootCause]:

@@ -7,13 +7,11 @@ from functools import cached_property
 from itertools import islice
 from typing import Any
 
-import msgspec
-
 from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.causes.cause_codes import Trait
 from scheduler.analysis.causes.evidence import Evidence, find_condition, get_created_us
 from scheduler.analysis.causes.own_schedulers import describe_other_scheduler, is_own_pod
-from scheduler.analysis.causes.pod_labels import identify_labels
+from scheduler.analysis.causes.pod_shapes import identify_shape
 from scheduler.analysis.causes.provenance import Provenance
 from scheduler.analysis.causes.reported import (
     ReportedReason,
@@ -86,10 +84,7 @@ from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.listing import omits_nodes
 from scheduler.engine.state.objects import has_matching_profile
-from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.workloads.clone_set import INSTANCE_ID
-from scheduler.engine.workloads.indexes import INDEX_LABEL
 from scheduler.fixes.omissions import has_real_cluster
 
 
@@ -329,6 +324,24 @@ class Diagnoser:
         self.state, self.evidence = state, Evidence(state, self._trace_object, observed_us, provenance)
         self.reports = self.evidence.reports
         self._by_shape: dict[Hashable, Diagnosis] = {}
+        self._attempts: dict[Hashable, Cycle] = {}  # by shape, until that is diagnosed
+
+    def may_fit(self, pod: Pod) -> bool:
+        """Return False if a Pending pod's attempt finds no node, which takes far less than to diagnose why."""
+        shape = identify_shape(pod, self.state)
+        if diagnosed := self._by_shape.get(shape):
+            return diagnosed.outcome is Outcome.SCHEDULABLE
+        try:
+            cycle = self._attempts[shape] = self._attempts.get(shape) or self._attempt(pod)
+        except PluginError:
+            return False
+        return bool(cycle.decision and (cycle.decision.node or cycle.decision.victims))
+
+    def _attempt(self, pod: Pod) -> Cycle:
+        """Return the pod's finished attempt on all nodes. Raises `PluginError`."""
+        cycle = self.state.new_cycle(pod, all_nodes=True)
+        cycle.run()
+        return cycle
 
     def _trace_object(self, key: ObjectKey) -> RootCause | None:
         """Return the root cause of the shortfall of an object of any kind, or None if it has none."""
@@ -435,7 +448,7 @@ class Diagnoser:
             return self._diagnose_assigned(pod)
         shape = identify_shape(pod, self.state)
         if shape not in self._by_shape:
-            self._by_shape[shape] = self._diagnose_shape(pod, cycle)
+            self._by_shape[shape] = self._diagnose_shape(pod, cycle or self._attempts.pop(shape, None))
         reported = tuple(self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod)))
         found = replace(self._by_shape[shape], reported=reported) if reported else self._by_shape[shape]
         fits = found.outcome is Outcome.SCHEDULABLE or (cycle is not None and len(cycle.feasible))
@@ -612,9 +625,7 @@ class Diagnoser:
                     root_causes=causes if is_known or causes[0].path else (),
                 )
             return Diagnosis(Outcome.GATED, f"SchedulingGated: {held.message}", f"Blocked by {held.plugin}.")
-        if cycle is None:
-            cycle = self.state.new_cycle(pod, all_nodes=True)
-            cycle.run()
+        cycle = cycle or self._attempt(pod)
         decision = cycle.decision
         assert decision is not None
         if text := cycle.unsupported_feature:
@@ -736,17 +747,3 @@ def _describe_unknown(evidence: Evidence, pod: Pod, found: Diagnosis) -> RootCau
     group = get_group(pod)
     title = f"Pod group {group.name} is Pending, cause unknown"
     return replace(cause, text=f"Not simulated: {cause.text}", subject=group.key, title=title, variant=group.name)
-
-
-def identify_shape(pod: Pod, state: SimulationState | None = None) -> Hashable:
-    """Return a cache key that is equal for pods with the same diagnosis.
-
-    A pod with claims or a nominated node gets its own key. Other volumes, such as tokens, have random names and are
-    ignored. With `state`, so are a completion index and an instance ID that no rule tells apart.
-    """
-    info = PodInfo(pod)
-    if info.has_volumes or pod.spec.resource_claims or pod.nominated_node_name:
-        return pod.key
-    spec = msgspec.json.encode(msgspec.structs.replace(pod.spec, volumes=None))
-    labels = info.kind if state is None else identify_labels(state, info, (INDEX_LABEL, INSTANCE_ID))
-    return labels, controller_of(pod), spec

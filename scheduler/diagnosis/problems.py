@@ -130,8 +130,9 @@ class ProblemFinder:
         """
         pods, motion = self.simulation.pods, self._motion
         pending = (pods[key] for key in chain(self._focus, pods) if key in pods and not pods[key].node_name)
+        hopeful = filter(self._before.may_fit, pending) if self._focus else pending  # else all are diagnosed anyway
         fitting = (
-            pod for pod in pending if (found := self._diagnose_alone(pod)) and found.outcome is Outcome.SCHEDULABLE
+            pod for pod in hopeful if (found := self._diagnose_alone(pod)) and found.outcome is Outcome.SCHEDULABLE
         )
         steps = self._steps if self.expandable or motion or any(fitting) else 0
         resume = motion.resume if motion else None

@@ -5,11 +5,12 @@ from dataclasses import replace
 
 from scheduler.analysis.causes.cause_codes import Trait
 from scheduler.analysis.causes.evidence import Evidence
+from scheduler.analysis.causes.pod_shapes import identify_shape
 from scheduler.analysis.causes.root_causes import Prognosis, RootCause, format_key
 from scheduler.analysis.playing.dry_run import DryRun
-from scheduler.analysis.room.blockers import find_blockers
+from scheduler.analysis.room.suspects import Suspects
 from scheduler.analysis.workloads.summaries import find_top_owner
-from scheduler.diagnosis.pods import Diagnosis, Outcome, identify_shape
+from scheduler.diagnosis.pods import Diagnosis, Outcome
 from scheduler.engine.formatting import join_sentences, list_names, list_some
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
@@ -66,10 +67,8 @@ def mention_rivals(evidence: Evidence, run: DryRun, pod: Pod, diagnosis: Diagnos
         return diagnosis
     if cause is None or not cause.progress.is_problem:
         return diagnosis
-    rivals = evidence.remember(
-        ("rivals", identify_shape(settled, after)),
-        lambda: find_blockers(after, settled, [other for key in run.bound if (other := after.pod(key))]),
-    )
+    placed = evidence.remember("placed", lambda: Suspects(after, list(filter(None, map(after.pod, run.bound)))))
+    rivals = evidence.remember(("rivals", identify_shape(settled, after)), lambda: placed.find_blockers(settled))
     if not rivals:
         return diagnosis
     owners = sorted({find_top_owner(after, get_key("Pod", rival)) for rival in rivals})

@@ -1,7 +1,7 @@
 """Suggests fewer replicas for a workload whose own rule has no place for more."""
 
 from scheduler.analysis.causes.root_causes import format_key
-from scheduler.analysis.room.blockers import find_blockers
+from scheduler.analysis.room.suspects import Suspects
 from scheduler.analysis.workloads.summaries import summarize_workload
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.diagnosis import find_failures, union_rows
@@ -42,7 +42,7 @@ def suggest_fewer_replicas(state: Simulation, cycle: Cycle) -> list[Candidate]:
         node = cycle.snapshot.columns.nodes[row]
         if not tainted[row] or node.spec.unschedulable or is_down(node):
             return []
-    if summary.stranded or not find_blockers(state, pod, placed):
+    if summary.stranded or not Suspects(state, placed).find_blockers(pod):
         return []
     title = f"Scale {format_key(key)} down to **{count(len(placed), 'replica')}**"
     edits = (Patch(key, (Put(("spec", "replicas"), len(placed)),)),)

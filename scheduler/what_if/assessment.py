@@ -15,6 +15,7 @@ from scheduler.analysis.caveats.records import Caveat, Level, select_level
 from scheduler.analysis.playing.eviction_loops import find_looping_owners
 from scheduler.analysis.playing.operators import describe_replacements
 from scheduler.analysis.room.partial_gangs import list_partial_gangs
+from scheduler.analysis.room.suspects import Suspects
 from scheduler.analysis.workloads.health import Health
 from scheduler.analysis.workloads.lost_nodes import explain_unreplaced, list_lost_nodes
 from scheduler.analysis.workloads.subsets import describe_reservation, find_composite
@@ -484,8 +485,8 @@ class Assessment:
         self._doubted += 1
         pod = choose_pending(state, after)
         is_checked = self._doubted <= MAX_DOUBTED or not self._has_failure or not has_matching_profile(state, pod)
-        caveat = unknowns.judge_pending_pod(self.baseline, state, pod) if is_checked else None
-        if caveat and (bare := unknowns.strip_unknown_needs(self.baseline, state, pod)):
+        caveat = unknowns.judge_pending_pod(self.baseline, state, pod, self._terminating) if is_checked else None
+        if caveat and (bare := unknowns.strip_unknown_needs(self.baseline, state, pod, self._terminating)):
             pod, caveat, after = bare, None, copy(after)
             after.pods = [bare if other.key == bare.key else other for other in after.pods]
         no_node = judge_no_node(state, pod) if is_checked else NoNode()
@@ -505,6 +506,10 @@ class Assessment:
     def _explain_refused_copies(self, moved: list[Pod]) -> str:
         state = self.run.after
         return explain_copy_refusal(state, moved[0]) if moved and needs_copy(state, moved[0]) else ""
+
+    @cached_property
+    def _terminating(self) -> Suspects:
+        return unknowns.suspect_terminating(self.baseline, self.run.after)
 
     @cached_property
     def _providers(self) -> ProviderNodes:

@@ -12,8 +12,9 @@ from msgspec.structs import replace
 from scheduler.analysis.causes.own_schedulers import get_scheduler_name, list_own_schedulers, name_schedulers
 from scheduler.analysis.caveats.records import Caveat
 from scheduler.analysis.playing.preparation import RESTORED
-from scheduler.analysis.room.blockers import find_absent_kinds, find_blockers
+from scheduler.analysis.room.blockers import find_absent_kinds
 from scheduler.analysis.room.gangs import find_gang, list_members, read_min_members
+from scheduler.analysis.room.suspects import Suspects
 from scheduler.analysis.workloads.summaries import Obstacle, list_owners
 from scheduler.engine import plugins
 from scheduler.engine.admission.rejections import RejectionCode
@@ -59,8 +60,18 @@ def judge_own_pods(state: Simulation) -> list[Caveat]:
     return [Caveat.unknown("other-scheduler", text)] if names else []
 
 
-def judge_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> Caveat | None:
-    """Return why a pod that stays Pending here may well run in the cluster, or None if nothing suggests that."""
+def suspect_terminating(baseline: Baseline, state: Simulation) -> Suspects:
+    """Return the baseline's Terminating pods that are still there in `state`."""
+    return Suspects(state, [pod for pod in baseline.terminating if pod.key in state.pods])
+
+
+def judge_pending_pod(
+    baseline: Baseline, state: Simulation, pod: Pod, terminating: Suspects | None = None
+) -> Caveat | None:
+    """Return why a pod that stays Pending here may well run in the cluster, or None if nothing suggests that.
+
+    To judge several pods of one state, pass the result of `suspect_terminating`.
+    """
     if not has_matching_profile(state, pod):
         return Caveat.unknown("other-scheduler", f"Its scheduler, {pod.spec.scheduler_name}, is not simulated.")
     if gates := state.adapt_pod(pod).spec.scheduling_gates:
@@ -80,14 +91,13 @@ def judge_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> Caveat
         neighbours = cast(list[Pod], baseline.source.list_namespace("Pod", key[1]))
         if any(other.node_name and (name, False) in iter_claim_names(other) for other in neighbours):
             return Caveat.unknown("missing-claim", f"Its claim {name} is in use, but not in the input.")
-    terminating = [one for one in baseline.terminating if one.key in state.pods]
-    if blockers := find_blockers(state, pod, terminating):
+    if blockers := (terminating or suspect_terminating(baseline, state)).find_blockers(pod):
         text = f"It fits once these terminating pods are gone: {list_some(one.key for one in blockers)}."
         return Caveat.unknown("terminating-pods", text)
     return None
 
 
-def strip_unknown_needs(baseline: Baseline, state: Simulation, pod: Pod) -> Pod | None:
+def strip_unknown_needs(baseline: Baseline, state: Simulation, pod: Pod, terminating: Suspects) -> Pod | None:
     """Return a doubtful Pending pod without its claims and its rules about other pods, if even then no node takes it.
 
     Its claims may have kept it from preempting or from getting a new node, so neither may be able to help.
@@ -97,7 +107,7 @@ def strip_unknown_needs(baseline: Baseline, state: Simulation, pod: Pod) -> Pod 
     affinity = pod.spec.affinity and replace(pod.spec.affinity, pod_affinity=None, pod_anti_affinity=None)
     spec = replace(pod.spec, volumes=None, resource_claims=None, topology_spread_constraints=None, affinity=affinity)
     bare = Pod(pod.metadata, spec)
-    if judge_pending_pod(baseline, state, bare):
+    if judge_pending_pod(baseline, state, bare, terminating):
         return None
     cycle = state.new_cycle(bare, all_nodes=True).run_filters()
     leaving = [
@@ -105,7 +115,7 @@ def strip_unknown_needs(baseline: Baseline, state: Simulation, pod: Pod) -> Pod 
         for other in state.pods.values()
         if other.node_name and (other.priority < pod.priority or other.metadata.deletion_timestamp)
     ]
-    return None if cycle.error or len(cycle.feasible) or find_blockers(state, bare, leaving) else bare
+    return None if cycle.error or len(cycle.feasible) or Suspects(state, leaving).find_blockers(bare) else bare
 
 
 def judge_features(state: Simulation, pod: Pod) -> Caveat | None:

@@ -3,9 +3,9 @@
 import pytest
 
 from scheduler.analysis.causes.pending_reasons import ReasonFinder
+from scheduler.analysis.causes.pod_shapes import identify_shape
 from scheduler.analysis.room.more_replicas import count_more_replicas
 from scheduler.analysis.workloads.summaries import summarize_workload
-from scheduler.diagnosis.pods import identify_shape
 from scheduler.engine.objects import merge_patch
 from tests.engine.pod_label_cases import CASES, INDEX, REVISION, build, check_pod
 from tests.engine.workload_world import World, a_template, a_workload

@@ -7,7 +7,7 @@ from typing import cast
 from scheduler.analysis.causes.root_causes import RootCause as RootCause
 from scheduler.analysis.causes.root_causes import format_key
 from scheduler.analysis.room.capacity import MAX_SCHEDULED_REPLICAS, count_on_nodes
-from scheduler.analysis.room.preview import remove_pods
+from scheduler.analysis.room.suspects import Suspects
 from scheduler.analysis.workloads.summaries import list_owners
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.pending.conflict import find_blocker
@@ -21,6 +21,7 @@ from scheduler.engine.objects.storage import STARTER_PROVISIONER
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.families import get_families
 from scheduler.engine.state.listing import is_omitted, omits_kind, omits_nodes
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
@@ -32,18 +33,6 @@ LACKS_ROOM = "lacks-room"
 """The variant of a stuck rollout that no strategy would finish."""
 
 
-def find_blockers(state: SimulationState, pod: Pod, suspects: list[Pod]) -> list[Pod]:
-    """Return the pods in `suspects` that prevent `pod` from being scheduled, or [] if removing them all does
-    not help.
-    """
-    if not suspects:
-        return []
-    without = remove_pods(state.cluster, suspects).snapshot()
-    cycle = state.new_cycle(pod, snapshot=without, all_nodes=True).run_filters()
-    nodes = set() if cycle.error else set(cycle.trace.feasible)
-    return ([one for one in suspects if one.node_name in nodes] or suspects) if nodes else []
-
-
 def trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
     owners = list_owners(state, get_key("Pod", pod))
     top = owners[-1]
@@ -51,14 +40,11 @@ def trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
     deployment = state.cluster.get(*key)
     if not isinstance(deployment, Deployment) or (deployment.spec.strategy or {}).get("type") == "Recreate":
         return
-    placed = [
-        other
-        for other in cast(list[Pod], state.list_namespace("Pod", key[1]))
-        if other.node_name and key in list_owners(state, get_key("Pod", other))
-    ]
+    relatives = get_families(state).by_member[key].pods
+    placed = [other for other in relatives if other.node_name and key in list_owners(state, get_key("Pod", other))]
     ready = [other for other in placed if is_ready(state, other)]
     old = [other for other in ready if controller_of(other) != controller_of(pod)]
-    if not (blockers := find_blockers(state, pod, old)):
+    if not (blockers := Suspects(state, old).find_blockers(pod)):
         return
     replicas = 1 if deployment.spec.replicas is None else deployment.spec.replicas
     unavailable = resolve_rollout_limits(deployment.spec.strategy or {}, replicas).unavailable

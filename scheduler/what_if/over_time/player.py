@@ -123,10 +123,12 @@ def _judge_refusals(refusals: list[ScenarioStepPlayed]) -> Iterator[Caveat]:
 
 def _judge_unplaced(baseline: Baseline, state: Simulation) -> Iterator[Caveat]:
     """Yield a reason, if there is one, why a pod that got no node here may get one in a cluster."""
+    terminating = unknowns.suspect_terminating(baseline, state)
     for key, pod in state.pods.items():
         if pod.node_name or key in baseline.pending or not is_active(pod):
             continue
         is_foreign = not has_matching_profile(baseline.state, pod)
-        if (is_foreign or state.queued(key)) and (doubt := unknowns.judge_pending_pod(baseline, state, pod)):
+        is_waiting = is_foreign or state.queued(key)
+        if is_waiting and (doubt := unknowns.judge_pending_pod(baseline, state, pod, terminating)):
             yield doubt.attribute(get_key("Pod", pod))
             return
