@@ -10,6 +10,7 @@ from typing import Any
 from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.causes.cause_codes import Trait
 from scheduler.analysis.causes.evidence import Evidence, find_condition, get_created_us
+from scheduler.analysis.causes.known_conflicts import recall_conflict
 from scheduler.analysis.causes.own_schedulers import describe_other_scheduler, is_own_pod
 from scheduler.analysis.causes.pod_shapes import identify_shape
 from scheduler.analysis.causes.provenance import Provenance
@@ -332,15 +333,16 @@ class Diagnoser:
         if diagnosed := self._by_shape.get(shape):
             return diagnosed.outcome is Outcome.SCHEDULABLE
         try:
-            cycle = self._attempts[shape] = self._attempts.get(shape) or self._attempt(pod)
+            cycle = self._attempts[shape] = self._attempt(pod)
         except PluginError:
             return False
         return bool(cycle.decision and (cycle.decision.node or cycle.decision.victims))
 
     def _attempt(self, pod: Pod) -> Cycle:
-        """Return the pod's finished attempt on all nodes. Raises `PluginError`."""
-        cycle = self.state.new_cycle(pod, all_nodes=True)
-        cycle.run()
+        """Return the finished attempt on all nodes for the pod's shape. Raises `PluginError`."""
+        if (cycle := self._attempts.pop(identify_shape(pod, self.state), None)) is None:
+            cycle = self.state.new_cycle(pod, all_nodes=True)
+            cycle.run()
         return cycle
 
     def _trace_object(self, key: ObjectKey) -> RootCause | None:
@@ -448,7 +450,7 @@ class Diagnoser:
             return self._diagnose_assigned(pod)
         shape = identify_shape(pod, self.state)
         if shape not in self._by_shape:
-            self._by_shape[shape] = self._diagnose_shape(pod, cycle or self._attempts.pop(shape, None))
+            self._by_shape[shape] = self._diagnose_shape(pod, cycle)
         reported = tuple(self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod)))
         found = replace(self._by_shape[shape], reported=reported) if reported else self._by_shape[shape]
         fits = found.outcome is Outcome.SCHEDULABLE or (cycle is not None and len(cycle.feasible))
@@ -602,7 +604,7 @@ class Diagnoser:
         warnings += _warn_of_absent_kinds(self.state, pod, found.conflict)
         return replace(found, root_causes=causes, warnings=tuple(warnings))
 
-    def _simulate(self, pod: Pod, cycle: Cycle | None) -> Diagnosis:
+    def _simulate(self, pod: Pod, given: Cycle | None) -> Diagnosis:
         if not has_matching_profile(self.state, pod):
             name = pod.spec.scheduler_name
             unused = self.state.settings.get_coverage().describe_unused_configuration()
@@ -625,7 +627,7 @@ class Diagnoser:
                     root_causes=causes if is_known or causes[0].path else (),
                 )
             return Diagnosis(Outcome.GATED, f"SchedulingGated: {held.message}", f"Blocked by {held.plugin}.")
-        cycle = cycle or self._attempt(pod)
+        cycle = given or self._attempt(pod)
         decision = cycle.decision
         assert decision is not None
         if text := cycle.unsupported_feature:
@@ -640,7 +642,7 @@ class Diagnoser:
             text = f"Fits on `{decision.nominated_node}` after preempting {list_names(decision.victims)}."
             reason, nodes = "Schedulable after preemption", frozenset([decision.nominated_node or ""])
             return Diagnosis(Outcome.SCHEDULABLE, reason, text, needs_preemption=True, nodes=nodes)
-        conflict = find_conflict(cycle)
+        conflict = find_conflict(cycle) if given else recall_conflict(self.state, pod, attempt=cycle)
         text = describe_pending(cycle, conflict)
         if not len(cycle.snapshot):
             text = f"The {'input' if omits_nodes(self.state) else 'cluster'} has no nodes."

@@ -11,6 +11,7 @@ from msgspec.json import encode
 from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
+from scheduler.analysis.causes.known_conflicts import recall_conflict
 from scheduler.analysis.caveats.records import Caveat, Level, select_level
 from scheduler.analysis.playing.eviction_loops import find_looping_owners
 from scheduler.analysis.playing.operators import describe_replacements
@@ -658,7 +659,7 @@ def find_shortfall(
     reason, text, lacks_room = "", "", False
     if not has_matching_profile(state, pod):
         message = f"waiting for scheduler {pod.spec.scheduler_name}."
-    elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters(), lost)):
+    elif message and (conflict := recall_conflict(state, pod, lost)):
         reason, text = strip_markup(conflict.summary), strip_markup(conflict.text)
         message = f"{reason}. {text}" if conflict.groups else text
         if _are_all_down(state, conflict.nodes):

@@ -24,6 +24,7 @@ from scheduler.selectors.edits import EditLog
 from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import diagnose_state, find_problems, load_diagnosis
 from scheduler.selectors.run_end import RunEnd
+from scheduler.services.trials.forecasts import reuse_conflicts
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.forecast.pairs import RunPair
 
@@ -124,6 +125,8 @@ def _diagnose(request: TableRequest) -> _Causes | None:
             end = fork(pair.edited.after)  # requests share the pair
             _forecast_causes[pair] = index_causes(diagnose_state(shown, end), end, has_ended=True)
         return _forecast_causes.get(pair)
+    if request.end and request.may_diagnose:
+        reuse_conflicts(cluster, request.log.change_rows, request.seq)
     if request.is_small and request.may_diagnose:
         diagnosis: ClusterDiagnosis | None = load_diagnosis(shown)  # its notes cost little, and Problems shares it
     else:

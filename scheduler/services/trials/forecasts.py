@@ -10,9 +10,10 @@ import msgspec
 from django.db import DatabaseError
 
 from scheduler import store
+from scheduler.analysis.causes.known_conflicts import adopt_conflicts
 from scheduler.engine.events import Event, TieWinnerChosen
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.fork import fork_for_run
+from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -83,6 +84,13 @@ def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
 
 def peek_pair(cluster: Cluster, edits: Sequence[Edit]) -> RunPair | None:
     return _pairs.get(identify_edits(cluster, edits))
+
+
+def reuse_conflicts(cluster: Cluster, edits: Sequence[Edit], seq: int) -> None:
+    """Spare the state at event `seq` the search for its conflicts, if the edits' forecast has foreseen that state."""
+    if edits and (pair := peek_pair(cluster, edits)) and pair.edited.after.seq == seq:
+        with store.reading(cluster.pk, seq) as state:
+            adopt_conflicts(state, fork(pair.edited.after))  # requests share the pair
 
 
 def get_forecast(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> Forecast:

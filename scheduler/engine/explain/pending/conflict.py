@@ -17,6 +17,7 @@ from scheduler.engine.explain.pending.narrowing import Narrowing, narrow_nodes
 from scheduler.engine.explain.pending.omissions import STORAGE_KINDS, filter_without_claims, is_omitted_party
 from scheduler.engine.explain.pending.statements import (
     list_named_nodes,
+    mention_other_nodes,
     state_cause,
     state_pre_filter,
     summarize_cause,
@@ -139,7 +140,16 @@ def find_conflict(cycle: Cycle, lost: Collection[str] = (), *, subject: str = "I
     The text does not add that the pod would fit on `lost` nodes, whose loss the reader has asked about.
     `subject` is as in `CauseQuery`.
     """
-    conflict = _explain_attempt(cycle, lost, subject)
+    return word_conflict(cycle, [lost], subject=subject)[0]
+
+
+def word_conflict(cycle: Cycle, losses: Sequence[Collection[str]], *, subject: str = "It") -> list[Conflict | None]:
+    """Return the result of `find_conflict` for each of these sets of lost nodes, at the cost of about one."""
+    conflicts = zip(_explain_attempt(cycle, losses, subject), losses, strict=True)
+    return [_mention_omission(cycle, conflict, lost, subject) for conflict, lost in conflicts]
+
+
+def _mention_omission(cycle: Cycle, conflict: Conflict | None, lost: Collection[str], subject: str) -> Conflict | None:
     if conflict is None or (omitted := _find_omitted(cycle, conflict.blocker.parties)) is None:
         return conflict
     parties = tuple(
@@ -174,23 +184,23 @@ def describe_omission(key: ObjectKey, subject: str = "It") -> str:
     return f"{subject} needs {name_object(key)}, which is not in the input."
 
 
-def _explain_attempt(cycle: Cycle, lost: Collection[str], subject: str) -> Conflict | None:
+def _explain_attempt(cycle: Cycle, losses: Sequence[Collection[str]], subject: str) -> Sequence[Conflict | None]:
     if not _has_result(cycle):
-        return None
+        return [None] * len(losses)
     if cycle.pre_filter_status.is_rejected:
-        return _explain_pre_filter(cycle)
+        return [_explain_pre_filter(cycle)] * len(losses)
     if (narrowing := narrow_nodes(cycle)) is None:
-        return None
+        return [None] * len(losses)
     first, nearest, names = narrowing.deciding[0], int(narrowing.order[0]), cycle.snapshot.names
     chosen = list(dict.fromkeys(group.constraint for group in narrowing.list_groups()))
     further = [item for item in narrowing.constraints if item.distances[nearest] and item not in chosen]
     explained = _check_blame(cycle, [_add_parties(cycle, narrowing, item) for item in (*chosen, *further)])
-    statement = state_cause(cycle, narrowing, explained[: len(narrowing.deciding)], lost, subject)
+    statement = state_cause(cycle, narrowing, explained[: len(narrowing.deciding)], subject)
     near = _select_nearest(narrowing, first.rows)[:MAX_NEAREST].tolist()
-    return Conflict(
+    conflict = Conflict(
         tuple(explained[: len(chosen)]),
         summarize_cause(cycle, narrowing),
-        _name_subset(cycle, statement.text),
+        statement.text,
         tuple(describe_node(cycle, narrowing.constraints, row) for row in near),
         tuple(explained[len(chosen) :]),
         tuple(compress(names, narrowing.rows)),
@@ -201,6 +211,8 @@ def _explain_attempt(cycle: Cycle, lost: Collection[str], subject: str) -> Confl
         narrowing.level is Distance.IN_USE,
         list_named_nodes(cycle, narrowing, explained[0]),
     )
+    statements = (mention_other_nodes(cycle, narrowing, statement, lost) for lost in losses)
+    return [replace(conflict, text=_name_subset(cycle, whole.text), detail=whole.detail) for whole in statements]
 
 
 def _name_subset(cycle: Cycle, text: str) -> str:

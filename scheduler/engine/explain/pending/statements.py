@@ -48,10 +48,8 @@ def state_pre_filter(cycle: Cycle, parties: Sequence[Party]) -> Statement:
     return replace(statement, text=join_sentences(statement.text, party.text if party and is_new else ""))
 
 
-def state_cause(
-    cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constraint], lost: Collection[str] = (), subject: str = "It"
-) -> Statement:
-    """Word the deciding groups. `deciding` has their constraints with the parties. See `find_conflict` for the rest."""
+def state_cause(cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constraint], subject: str = "It") -> Statement:
+    """Word the deciding groups. `deciding` has their constraints with the parties. `subject` is as in `CauseQuery`."""
     nodes = describe_remaining_nodes(cycle, narrowing)
     queries = [
         CauseQuery(item, group.rows, nodes, subject) for item, group in zip(deciding, narrowing.deciding, strict=True)
@@ -75,6 +73,11 @@ def state_cause(
         found = replace(found, text=text, setting="priorityClassName")
     elif narrowing.level is Distance.IN_USE:
         found = replace(found, text=join_sentences(found.text, explain_no_preemption(cycle, deciding, rows)))
+    return found
+
+
+def mention_other_nodes(cycle: Cycle, narrowing: Narrowing, found: Statement, lost: Collection[str]) -> Statement:
+    """Add to a cause the nodes that would take the pod but for a loss, a cordon or a taint, except the `lost` ones."""
     is_lost = np.array([name in lost for name in cycle.snapshot.names]) if lost else False
     found = replace(found, text=join_sentences(found.text, _describe_loss(narrowing, is_lost)))
     # A node that is only unavailable belongs to the cause. One that is reserved for others is an aside.
