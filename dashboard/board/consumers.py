@@ -90,6 +90,9 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         if self.feed:
             self.feed.add_progress(message)
 
+    async def forecast(self, message: dict[str, Any]) -> None:
+        """Ignore the group's message about a long forecast, which only a socket with frames passes on."""
+
     async def unlogged(self, message: dict[str, Any]) -> None:
         """Ignore the group's message about a write outside the log, which only Kubernetes API watches show."""
 

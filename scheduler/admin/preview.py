@@ -22,7 +22,7 @@ from scheduler.services.resources.objects import delete_objects
 from scheduler.services.trials.forecasts import load_unsimulated
 from scheduler.services.writing.projection.tables import load_manifest
 from scheduler.services.writing.remaining_steps import load_snapshot_facts
-from scheduler.services.writing.settling import MAX_STEPS
+from scheduler.services.writing.settling import choose_max_steps
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import are_values_hidden, reveal_values
 from scheduler.what_if.edit_outcome import EditOutcome
@@ -110,7 +110,7 @@ def _forecast_change(
         events = change(fork_for_run(simulation))
         load_facts = partial(load_snapshot_facts, cluster_id)
         planned = PlannedEdit(simulation, events, load_facts, unsimulated, events, events if is_drain else ())
-        runs = forecast_edit(planned, MAX_STEPS, check_time)
+        runs = forecast_edit(planned, choose_max_steps(planned.before), check_time)
         if is_screened and outcome_reads_values(Masker().mask_state(runs.edited.after)):
             return UnsavedForecast(WITHHELD_OUTCOME)
         return UnsavedForecast(describe_forecast(runs), get_table(runs) if runs.has_outcome else None)

@@ -59,7 +59,7 @@ from scheduler.engine.state.job_failures import (
     explain_job_failure,
 )
 from scheduler.engine.state.node_conditions import ZoneHealth
-from scheduler.engine.state.objects import has_matching_profile, list_nodes
+from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.operator_pods import is_stateful
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_copy_refusal
@@ -289,7 +289,7 @@ class Assessment:
 
     def _explain_stranded_pods(self) -> None:
         """Note the causes of the workloads whose pods stay on the nodes that the change has lost."""
-        state, zones = self.run.after, ZoneHealth(list_nodes(self.run.after))
+        state, zones = self.run.after, ZoneHealth(self.run.after.cluster)
         for key, summary in self.counts.items():
             for pod in summary.stranded:
                 if pod.node_name not in self.lost or summary.is_node_bound:

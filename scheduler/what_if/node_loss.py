@@ -26,7 +26,6 @@ from scheduler.engine.state.node_conditions import (
     get_zone_key,
     measure_toleration,
 )
-from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.operator_pods import is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.state import SimulationState
@@ -78,7 +77,7 @@ class NodeLoss:
         self._baseline, self._run, self._refused = baseline, run, refused
         self._names: list[str] = run.order(pods, pods.__getitem__)
         self._pods = {pod.key: pod for on_node in pods.values() for pod in on_node}
-        self._health = ZoneHealth(list_nodes(run.after), pods)
+        self._health = ZoneHealth(run.after.cluster, pods)
         self._start_us = run.after.now_us
         self._skipped_seconds: dict[str, int] = {}
         self.evictions: dict[str, int] = {}

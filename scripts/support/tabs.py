@@ -104,7 +104,7 @@ class Tab:
             with self._yield_turn():
                 text = self._socket.recv()
             message = json.loads(text)
-            self.received += len(text) * (message["type"] != "alive")  # or bytes would measure time
+            self.received += len(text) * (message["type"] not in ("alive", "forecast"))  # or bytes would measure time
             self._receive(message)
 
     def _send(self, **message: object) -> None:
@@ -191,7 +191,7 @@ class Tab:
             self.drawn.append((time.monotonic(), self.cluster["seq"]))
 
     def _receive(self, message: _Json) -> None:
-        if message["type"] in ("alive", "sent") or message["view"] != self._view_id:
+        if message["type"] in ("alive", "sent", "forecast") or message["view"] != self._view_id:
             return
         if message["type"] == "frame":
             self._pushed = apply_patch(self._pushed, message)

@@ -127,6 +127,11 @@ export class Live {
     this.#subscribe();
   }
 
+  /** @param {number} seq @param {number} steps */
+  handleForecast(seq, steps) {
+    this.store.dispatch({ type: 'part', part: { forecastProgress: { seq, steps } } });
+  }
+
   /** The server sends no more than is painted. @param {any} frame @param {any} progress @param {() => boolean} isWanted */
   async handlePush(frame, progress, isWanted) {
     const before = this.store.state;

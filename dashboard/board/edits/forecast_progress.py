@@ -1,4 +1,4 @@
-"""Ends a forecast once its edit is no longer the last."""
+"""Tells the pages how far a long forecast has come, and ends it once its edit is no longer the last."""
 
 from time import monotonic
 
@@ -11,8 +11,10 @@ from scheduler.selectors.past import is_past
 from scheduler.services.edits.history import is_in_lineage
 from scheduler.services.edits.latest_change import list_effective_commands
 from scheduler.services.writing.edit_marks import load_edit_marks
+from scheduler.services.writing.notifications import send
 
 _CHECK_SECONDS = 0.25
+_REPORT_SECONDS = 2.0  # most forecasts end before their first report
 
 
 class ForecastProgress:
@@ -22,15 +24,20 @@ class ForecastProgress:
         """Follow the forecast of `edit`. Edits after `cluster.seq` supersede it."""
         self._cluster, self._first_seq = cluster, edit.first_seq
         self._give_way, self._checked = GivingWay(), monotonic()
+        self._steps, self._reported = 0, self._checked
 
     def __call__(self, stage: str, done: int, total: int) -> None:
-        """Give way to other requests. At intervals, raise `Refused` if the edit has been superseded."""
+        """Count a step, and give way to other requests. At intervals, report, or raise `Refused` as above."""
+        self._steps += 1
         self._give_way(stage, done, total)
         if monotonic() - self._checked < _CHECK_SECONDS:
             return
         self._checked = monotonic()
         if not is_past(self._cluster) and self._is_superseded():
             raise Refused("the cluster was edited again.")
+        if self._checked - self._reported >= _REPORT_SECONDS:
+            self._reported = self._checked
+            send(self._cluster.pk, {"type": "forecast", "seq": self._cluster.seq, "steps": self._steps})
 
     def _is_superseded(self) -> bool:
         """Return whether an edit that is not inert has followed since the cluster was read, or this one was undone."""

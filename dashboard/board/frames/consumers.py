@@ -100,6 +100,11 @@ class FrameConsumer(ClusterConsumer):
         if self._view and self._view.page == "board" and not self._view.at:
             await super().progress(message)
 
+    async def forecast(self, message: dict[str, Any]) -> None:
+        """Tell the page how many steps a long forecast has simulated, if the page's frame may await it."""
+        if self._view and self._shown.get("awaits_simulation", True):
+            await self.send_json({**message, "view": self._view_id})
+
     async def remind(self) -> None:
         """Send a `sent` message with the last message's number, if the page has not acknowledged that."""
         if self._number > self._acknowledged_number:

@@ -39,6 +39,10 @@ _TOPOLOGY_FILTERS = ("PodTopologySpread", "InterPodAffinity")
 _REGION_ZONES = 3  # a cluster with nodes in this many zones is taken to have no further one
 
 
+def _read_provider(kind: str, node: Node) -> tuple[Node, Provider | None]:
+    return node, identify_provider(node)
+
+
 class ProviderNodes:
     """The managed nodes of a state, which must not change while this is in use. False if there are none."""
 
@@ -47,8 +51,8 @@ class ProviderNodes:
         self._nodes_by_provider: defaultdict[Provider, list[Node]] = defaultdict(list)
         if state.settings.get_autoscaling().mode == "off":
             return
-        for node in list_nodes(state):
-            if provider := identify_provider(node):
+        for node, provider in state.cluster.read_each("Node", _read_provider).values():
+            if provider:
                 self._nodes_by_provider[provider].append(node)
 
     def __bool__(self) -> bool:

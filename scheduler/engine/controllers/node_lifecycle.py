@@ -4,7 +4,7 @@ from collections import defaultdict
 
 import msgspec
 
-from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
+from scheduler.engine.clock import LATEST_US, SECOND_US, to_rfc3339
 from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.controllers.creation import record_event
 from scheduler.engine.controllers.kubelet import retry_pulls
@@ -20,14 +20,16 @@ from scheduler.engine.state.drain_retries import retry_drains
 from scheduler.engine.state.draining import continue_drain
 from scheduler.engine.state.node_conditions import (
     UNREADY_TAINTS,
+    NodeHealth,
     ZoneHealth,
+    awaits_taint,
     derive_taints,
     find_unready_taint,
-    get_zone_key,
     is_out_of_service,
     measure_toleration,
+    read_node_health,
 )
-from scheduler.engine.state.operator_pods import switch_primaries
+from scheduler.engine.state.operator_pods import has_switchovers, switch_primaries
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.stopping import get_grace_seconds, get_pod_node, is_orphaned
@@ -66,7 +68,7 @@ def react_to_node(state: SimulationState, old: Node, name: str) -> None:
     if is_down(old) != is_down(new):
         _mark_pods(state, new)
         retry_pulls(state, _list_pods(state, new))
-    may_resume = not old.name and any(_awaits_taint(node) for node in objects.list_nodes(state) if node.taints)
+    may_resume = not old.name and any(awaits_taint(node) for node in objects.list_nodes(state) if node.taints)
     if may_resume or get_readiness(old) != get_readiness(new):
         _plan_check(state, state.now_us + max(state.settings.controller_us, 1))
     if _list_evicting_taints(old) != _list_evicting_taints(new):
@@ -156,28 +158,26 @@ def _end_toleration(state: SimulationState, pod: Pod) -> None:
 def _check_nodes(state: SimulationState) -> None:
     """Give the next unready node of each zone its NoExecute taint. Ready nodes lose it, and all do if none is ready."""
     state.emit(NodesChecked())
-    nodes = objects.list_nodes(state)
-    health, zones = ZoneHealth(nodes), defaultdict(list)
-    for node in nodes:
-        if is_down(node):
-            zones[get_zone_key(node)].append(node)
-        unready = find_unready_taint(node.taints)
-        if unready and (health.is_all_down or _reports_ready(node)):
-            _set_taints(state, node, [taint for taint in node.taints if taint is not unready])
+    health, zones = ZoneHealth(state.cluster), defaultdict(list)
+    for name, found in read_node_health(state.cluster).items():
+        if found.is_down:
+            zones[found.zone].append((name, found))
+        if found.unready_taint and (health.is_all_down or (not found.is_down and _reports_ready(found.node))):
+            _set_taints(state, found.node, [taint for taint in found.node.taints if taint is not found.unready_taint])
     down_seqs = state.node_timers.down_seqs
-    switch_primaries(state, [info.pod for name in down_seqs for info in state.cluster.pods_on(name)], down_seqs)
+    if has_switchovers(state):
+        switch_primaries(state, [info.pod for name in down_seqs for info in state.cluster.pods_on(name)], down_seqs)
     for zone, down in zones.items():
-        down.sort(key=lambda node: down_seqs.get(node.name, 0))
+        down.sort(key=lambda named: down_seqs.get(named[0], 0))
         seconds, why_not = health.find_interval(zone)
         if not why_not:
-            _taint_next_node(state, down, seconds * SECOND_US)
+            _taint_next_node(state, [found for _, found in down], seconds * SECOND_US)
 
 
-def _taint_next_node(state: SimulationState, down: list[Node], interval_us: int) -> None:
-    waiting = list(filter(_awaits_taint, down))
-    taints = filter(None, (find_unready_taint(node.taints) for node in down))
-    times_us = filter(None, (parse_time(taint.time_added) for taint in taints))
-    turn_us = max((at_us + interval_us for at_us in times_us if at_us <= state.now_us), default=state.now_us)
+def _taint_next_node(state: SimulationState, down: list[NodeHealth], interval_us: int) -> None:
+    waiting = [found.node for found in down if found.awaits_taint]
+    times_us = [found.tainted_us for found in down if found.tainted_us and found.tainted_us <= state.now_us]
+    turn_us = max(times_us) + interval_us if times_us else state.now_us
     if waiting and turn_us <= state.now_us:
         node, turn_us = waiting.pop(0), state.now_us + interval_us
         taint = Taint(UNREADY_TAINTS[get_readiness(node)], effect=NO_EXECUTE, time_added=to_rfc3339(state.now_us))
@@ -189,12 +189,6 @@ def _taint_next_node(state: SimulationState, down: list[Node], interval_us: int)
 def _reports_ready(node: Node) -> bool:
     conditions = (node.status and node.status.conditions) or ()
     return not is_down(node) and any(condition.type == "Ready" for condition in conditions)
-
-
-def _awaits_taint(node: Node) -> bool:
-    """Return whether an unready node has its NoSchedule taint, but not yet its NoExecute taint."""
-    key = UNREADY_TAINTS.get(get_readiness(node))
-    return any(taint.key == key for taint in node.taints) and find_unready_taint(node.taints) is None
 
 
 def _plan_check(state: SimulationState, due_us: int) -> None:

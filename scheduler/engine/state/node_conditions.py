@@ -4,11 +4,14 @@ Source: v1.34.1 pkg/controller/{nodelifecycle,tainteviction} and kube-controller
 """
 
 from collections import Counter
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
+from typing import NamedTuple
 
+from scheduler.engine.clock import parse_time
+from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node, Pod, Taint
-from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.values.defaults import DEFAULT_TOLERATION_SECONDS
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE_TAINT, tolerates
 from scheduler.engine.volumes.zones import OLD_REGION, REGION, get_zone
@@ -111,13 +114,43 @@ def get_zone_key(node: Node) -> tuple[str, str]:
     return node.labels.get(REGION) or node.labels.get(OLD_REGION) or "", get_zone(node)
 
 
+class NodeHealth(NamedTuple):
+    """What the node controller reads of a node whenever it checks them all."""
+
+    node: Node
+    zone: tuple[str, str]
+    is_down: bool
+    is_counted: bool  # for its zone's health
+    unready_taint: Taint | None  # the NoExecute one
+    tainted_us: int | None  # when it got that
+    awaits_taint: bool  # whether it is unready and has its NoSchedule taint, but not yet that one
+
+
+def read_node_health(cluster: ClusterState) -> Mapping[str, NodeHealth]:
+    """Return the health of each node by name, in insertion order. Only changed nodes are read again."""
+    return cluster.read_each("Node", _read_health)
+
+
+def _read_health(kind: str, node: Node) -> NodeHealth:
+    unready = find_unready_taint(node.taints)
+    since_us = parse_time(unready.time_added) if unready else None
+    is_counted = _EXCLUDED not in node.labels
+    return NodeHealth(node, get_zone_key(node), is_down(node), is_counted, unready, since_us, awaits_taint(node))
+
+
+def awaits_taint(node: Node) -> bool:
+    """Return whether an unready node has its NoSchedule taint, but not yet its NoExecute taint."""
+    key = UNREADY_TAINTS.get(get_readiness(node))
+    return any(taint.key == key for taint in node.taints) and find_unready_taint(node.taints) is None
+
+
 class ZoneHealth:
     """How many nodes of each zone are down, counting those named in `lost`."""
 
-    def __init__(self, nodes: Iterable[Node], lost: Container[str] = ()) -> None:
-        counted = [node for node in nodes if _EXCLUDED not in node.labels]
-        self._sizes = Counter(map(get_zone_key, counted))
-        self._down = Counter(get_zone_key(node) for node in counted if node.name in lost or is_down(node))
+    def __init__(self, cluster: ClusterState, lost: Container[str] = ()) -> None:
+        counted = {name: node for name, node in read_node_health(cluster).items() if node.is_counted}
+        self._sizes = Counter([node.zone for node in counted.values()])
+        self._down = Counter([node.zone for name, node in counted.items() if node.is_down or name in lost])
         self.is_all_down = self._sizes == self._down
 
     def describe(self, zone: tuple[str, str]) -> str:

@@ -30,6 +30,15 @@ def is_stateful(pod: Pod) -> bool:
     return (owner := get_controller(pod)) is not None and owner.kind == "StatefulSet"
 
 
+def has_switchovers(state: SimulationState) -> bool:
+    """Return whether any pod has an operator that switches primaries over."""
+    return bool(state.cluster.group_keys("Pod", _has_switchover))
+
+
+def _has_switchover(pod: Pod) -> bool:
+    return (operator := find_pod_operator(pod)) is not None and operator.switchover is not None
+
+
 def switch_primaries(state: SimulationState, pods: Iterable[Pod], lost: Collection[str] = ()) -> None:
     """Swap the role label of each primary among these pods with a replica's. Their nodes are cordoned or `lost`."""
     for pod in pods:

@@ -38,7 +38,7 @@ from scheduler.manifests.sensitive import restore_values
 from scheduler.manifests.writes import Verb, write_manifests
 from scheduler.services.analyses.what_if import MAX_TEXT_BYTES
 from scheduler.services.resources.workloads import explain_replica_override
-from scheduler.services.writing.settling import MAX_STEPS
+from scheduler.services.writing.settling import MAX_STEPS, choose_max_steps
 from scheduler.what_if.edit_effects import weigh_edit
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast
@@ -210,7 +210,7 @@ def try_changes(cluster: LoadedCluster, asked: ChangesArguments, progress: Progr
     stuck = find_unsimulated(before, MAX_STEPS, progress)
     facts = examine_snapshot(before)
     edit = PlannedEdit(before, copy.events, lambda state: facts, stuck, copy.events, copy.drains)
-    pair = forecast_edit(edit, MAX_STEPS, progress)
+    pair = forecast_edit(edit, choose_max_steps(edit.before), progress)
     outcome = describe_forecast(pair)
     if not pair.has_outcome:
         return Answer([Row(f"unknown: {strip_markup(outcome.heading)}")], "unknown")

@@ -26,7 +26,7 @@ from scheduler.services.edits.reruns import list_skipped_edits, plan_later_edits
 from scheduler.services.resources.coverage import list_unlogged_omissions
 from scheduler.services.writing.edit_marks import group_commands, is_applied_fix
 from scheduler.services.writing.remaining_steps import load_snapshot_facts
-from scheduler.services.writing.settling import MAX_STEPS
+from scheduler.services.writing.settling import choose_max_steps
 from scheduler.services.writing.snapshot_analyses import recall_unsimulated
 from scheduler.store.cache import LRUCache
 from scheduler.store.replay import count_objects
@@ -168,7 +168,7 @@ def play_edits(
         targets=list_targets(edits),
         fixed=[fixed] if fixed else [],
     )
-    return forecast_edit(planned, MAX_STEPS, progress, group_commands(edits)[-1][0].first_seq)
+    return forecast_edit(planned, choose_max_steps(before), progress, group_commands(edits)[-1][0].first_seq)
 
 
 def _list_shared_events(edit: Edit, first: Event, before: Simulation, *, shares_later: bool) -> list[Event]:

@@ -22,7 +22,7 @@ from scheduler.services.trials.forecasts import load_unsimulated
 from scheduler.services.trials.tries import TriedChange, needs_branch
 from scheduler.services.writing.past import load_past_manifest, load_settled_state
 from scheduler.services.writing.remaining_steps import load_snapshot_facts
-from scheduler.services.writing.settling import MAX_STEPS
+from scheduler.services.writing.settling import MAX_STEPS, choose_max_steps
 from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
@@ -62,7 +62,7 @@ def forecast_change(cluster: Cluster, change: TriedChange, *, is_past: bool = Fa
         targets={target.owner for target in change.purpose.targets},
         fixed=[change.purpose.fixed] if change.purpose.fixed else [],
     )
-    return forecast_edit(planned, MAX_STEPS)
+    return forecast_edit(planned, choose_max_steps(planned.before))
 
 
 def _rewind_copy(cluster: Cluster, seq: int) -> Simulation:

@@ -18,6 +18,7 @@ from scheduler.engine.state.work import AUTOSCALER
 from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.forecast.lives import PodLife, PodLives
+from scheduler.what_if.forecast.retries import EXACT_STEPS, RetryFilter
 from scheduler.what_if.run import Progress, Run
 
 
@@ -25,7 +26,7 @@ class ForecastRun(Run):
     """One of a forecast's two runs, which follows its pods' lives so that it can be compared with the other.
 
     `progress` is called at every step. After `play`, `last_seq` and `end_us` are where Run would stop, and `dips`
-    has the worst moment of each workload until then.
+    has the worst moment of each workload until then. If retries were skipped, Run stops there or later.
     """
 
     _report_every = 1
@@ -45,6 +46,7 @@ class ForecastRun(Run):
         self.load_facts, self.lives = load_facts, PodLives(source, self.after)
         self.last_seq, self.end_us = source.seq, source.now_us
         self.dips: dict[ObjectKey, Dip] = {}
+        self._retries = RetryFilter()
         self.follow_readiness()
 
     def replay(self, events: Sequence[Event]) -> None:
@@ -65,6 +67,8 @@ class ForecastRun(Run):
         self.check_demand(summarize_workloads(self.after).values())
         self.settle()
         self.last_seq, self.end_us = self.after.seq, self.after.now_us
+        if self._retries.has_skipped:  # Run's cycles come at other times, but its evictions do not
+            self.end_us = self._evicted_us or self.start_us
         if self.readiness.losers:
             old, new = summarize_workloads(self.source), summarize_workloads(self.after)
             self.dips = find_dips(self.readiness, old, new, self.source.seq, self.last_seq)
@@ -83,6 +87,11 @@ class ForecastRun(Run):
         has_scaled = any(reconcile.object_kind == AUTOSCALER for reconcile in reconciles)
         self._record(force_controllers(self.after, self.load_facts, wakes_autoscalers=has_scaled))
         return True
+
+    def _follow_step(self, events: Sequence[Event]) -> Sequence[Event]:
+        if self._steps_taken >= EXACT_STEPS:
+            self.after.control.intercept = self._retries  # a change of the settings replaces the control
+        return super()._follow_step(events)
 
     def _record(self, events: Iterable[Event]) -> None:
         events = list(events)

@@ -118,7 +118,7 @@ def group_nodes(constraints: Sequence[Constraint], rows: BoolArray) -> list[Node
         NodeGroup(constraint, Distance(level), own & (greatest == level))
         for index, constraint in enumerate(constraints)
         for own in [rows & (worst == index) & (greatest > 0)]
-        for level in np.unique(greatest[own]).tolist()
+        for level in sorted(set(greatest[own].tolist()))
     ]
     return sorted(groups, key=lambda group: (group.level, -group.rows.sum()))
 

@@ -52,7 +52,7 @@ def narrow_nodes(cycle: Cycle) -> Narrowing | None:
         NodeGroup(constraint, Distance(level), levels == level)
         for constraint in constraints
         for levels in [get_levels(constraint.distances) * constraint.rows]
-        for level in np.unique(levels[levels > 0]).tolist()
+        for level in sorted(set(levels[levels > 0].tolist()))
     ]
     rows, excluded = np.ones(len(total), np.bool_), list[NodeGroup]()
     for level in sorted(Distance, reverse=True):

@@ -96,7 +96,7 @@ class DefaultPreemption(Plugin):
         return _nominate_node(
             cycle,
             Preemption(
-                potential=tuple([names[row] for row in rows]),
+                potential=tuple(map(names.__getitem__, rows)),
                 wanted=found.wanted,
                 candidates={names[row]: victims for row, victims in found.candidates.items()},
                 rejected=dict(zip(map(names.__getitem__, found.rejected), found.rejected.values(), strict=True)),

@@ -101,7 +101,7 @@ def _explain_anti_affinity(cycle: CycleContext, query: CauseQuery) -> Statement:
         start = f"It has the label{'s' * (len(keys) > 1)} {labels}" if labels else f"It is a pod with {selector}"
         text = f"{start}, which the anti-affinity of {whose} keeps off {query.nodes}."
         return Statement(text, setting="labels" if labels else "", names_holder=len(blamed) == 1)
-    domains = len(np.unique(cycle.snapshot.columns.label(term.key)[0][query.rows]))
+    domains = len(set(cycle.snapshot.columns.label(term.key)[0][query.rows].tolist()))
     figures, is_host = (Figure("domains", term.key, domains),), term.key == HOSTNAME
     is_own = [party.key for party in blamed] == [find_workload(cycle.snapshot, cycle.pod.pod)]
     holder = name_sole_holder(query) if not is_own else ""

@@ -18,6 +18,7 @@ const REFUSALS = [4403, 4404]; // the codes for lost access and for a cluster th
  * @property {() => void} handleSilence so many are that the socket is given up
  * @property {() => void} handleAbsence the log lacks the view's event
  * @property {() => void} handleGap
+ * @property {(seq: number, steps: number) => void} handleForecast the forecast of this event has taken so many steps
  * @property {(frame: any, progress: any, isWanted: () => boolean) => Promise<unknown>} handlePush resolves once drawn
  */
 
@@ -96,6 +97,7 @@ export class FrameSocket {
       return this.listener.handleOpen();
     }
     if (message.type === 'absent') return this.listener.handleAbsence();
+    if (message.type === 'forecast') return this.listener.handleForecast(message.seq, message.steps);
     const isWanted = () => message.view === this.#view;
     if (!isWanted() || message.number <= this.#number) return;
     if (message.type === 'sent' || message.number > this.#number + 1) return this.listener.handleGap();

@@ -1,8 +1,9 @@
 // @ts-check
 // The status line of a dashboard page. The server says what it shows, except for a refusal, a run under way, a guess,
-// and a cycle whose line is not complete yet.
+// a long forecast's progress, and a cycle whose line is not complete yet.
 import { branch, send } from '../../commands.js';
 import { announce, h, sentence, setProps } from '../../dom.js';
+import { plural } from '../../format.js';
 import { describeQuestion, judgeGuess } from '../../guess.js';
 import { describeLink } from '../../link-notices.js';
 import { morph } from '../../morph.js';
@@ -125,12 +126,18 @@ class StatusLine extends StatusView {
     const cycle = this.step.key === state.key ? this.step.cycle : null;
     const decision = cycle ? cycle.headline || cycle.sentence : null;
     const headline = this.line.hasAttribute('data-complete') ? null : decision;
-    if (!state.hidesAnswers) return [headline, null];
+    if (!state.hidesAnswers) return [headline, this.describeForecast(state)];
     const { dataset } = this.line;
     const verdict = judgeGuess(state, cycle);
     if (verdict && dataset.state === 'end') return [decision, `${verdict} The run has ended.`];
     const keepsNote = !this.querySelector('#status-note[data-answer]');
     return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, verdict || (keepsNote ? null : '')];
+  }
+
+  /** Return how far the awaited forecast has come, or null if the server has not said. @param {any} state */
+  describeForecast({ forecastProgress: progress, cluster }) {
+    const isAwaited = progress?.seq === cluster.seq && this.line.hasAttribute('data-awaits-forecast');
+    return isAwaited ? `The forecast has simulated ${plural(progress.steps, 'step')} so far.` : null;
   }
 
   /** @param {Element | null} part @param {string | null} text null for what the server says */

@@ -52,7 +52,7 @@ def add_foreign_pod(cluster):
 
 
 def add_endless_edit(cluster, monkeypatch):
-    monkeypatch.setattr(forecasts, "MAX_STEPS", 1)
+    monkeypatch.setattr(forecasts, "choose_max_steps", lambda state: 1)
     services.objects_apply(cluster.pk, [a_pod("late")])
 
 
