@@ -17,6 +17,7 @@ from scripts.count_work.viewers import open_viewers
 from scripts.make_big_dump import objects as make_dump
 from scripts.measure_everyday.actions import EverydayBoard, play_loop
 from scripts.measure_everyday.clusters import CLUSTERS
+from scripts.measure_everyday.outages import OutageBoard
 from scripts.measure_loop.client import measure_action
 from scripts.measure_loop.clusters import make_cluster, make_empty_cluster
 from scripts.support.client import Board
@@ -26,6 +27,7 @@ from scripts.support.server import Server
 _STEPS = 4
 _RUNS = 6  # one is so short that a burst of idle work changes it by 5%
 _SCALES, _SCALE_BY = 3, 3
+_OUTAGE_SEED = 11
 # Runs `podium`, and keeps the process until its memory has been read.
 _COMMAND = """
 import runpy
@@ -172,6 +174,17 @@ def _measure_loop(server: Server, meter: Meter, name: str) -> Work:
     return replace(work, sent_bytes=sum(size for samples in board.samples.values() for _, size in samples))
 
 
+def _measure_outage(server: Server, meter: Meter, name: str, nodes: int = 0, *, is_run: bool = False) -> Work:
+    """Measure the loss of a zone, or else the Run that follows it."""
+    with ExitStack() as stack:
+        board = OutageBoard(server, f"measured-{name}", stack, nodes, _OUTAGE_SEED)
+        board.warm_up()
+        if not is_run:
+            return _require_forecast(meter.measure(board.lose_zone))
+        board.lose_zone()
+        return meter.measure(board.run)
+
+
 def _require_forecast(work: Work) -> Work:
     if not any(count > 0 for one, count in work.calls.items() if one.module.startswith("scheduler.what_if.forecast")):
         raise RuntimeError("No forecast was computed during the measurement.")
@@ -234,5 +247,10 @@ SCENARIOS = {
         "The forecast of a second cordon, at 30 nodes", partial(_measure_forecast, nodes=30), is_steady=True
     ),
     "forecast-1000": _Scenario("The same at 1,000 nodes", partial(_measure_forecast, nodes=1000), is_steady=True),
+    "outage": _Scenario("Losing a zone of outage, with the forecast and its causes", _measure_outage, is_steady=True),
+    "outage-100": _Scenario("The same at 100 busy nodes", partial(_measure_outage, nodes=100), is_steady=True),
+    "outage-300": _Scenario("The same at 300", partial(_measure_outage, nodes=300), is_steady=True),
+    "outage-run": _Scenario("Run after outage has lost a zone, with a board", partial(_measure_outage, is_run=True)),
+    "outage-100-run": _Scenario("The same at 100 busy nodes", partial(_measure_outage, nodes=100, is_run=True)),
     "loop": _Scenario("The everyday loop of measure_everyday, at 1,000 busy nodes", _measure_loop, is_steady=True),
 }

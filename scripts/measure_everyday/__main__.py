@@ -3,7 +3,8 @@
 On Linux, it starts `podium up` for this checkout and for the baseline, and takes each action on both in turn, with an
 imitated board open. An edit includes its forecast and the causes that follow it. A figure is the median over all rounds
 but the first: the CPU seconds of all server processes, less what they use when idle, or the decoded bytes.
-The loop is the sum of its seven actions. Exits with status 1 if a floor is missed.
+The loop is the sum of its seven actions. The clusters `outage…` instead lose a zone, and then run.
+Exits with status 1 if a floor is missed.
 """
 
 import argparse
@@ -15,10 +16,11 @@ from statistics import median
 
 from scripts.measure_everyday.actions import LOOP, EverydayBoard, play_loop, play_other_actions
 from scripts.measure_everyday.clusters import CLUSTERS
-from scripts.measure_loop.client import measure_action
+from scripts.measure_everyday.outages import LOSE, OUTAGES, RUN, OutageBoard, play_outage
+from scripts.measure_loop.client import LoopBoard, measure_action
 from scripts.support import ROOT
 from scripts.support.checkouts import prepare_checkout
-from scripts.support.server import run_server
+from scripts.support.server import Server, run_server
 
 type _Costs = dict[str, list[float]]  # each action's CPU seconds and bytes
 _CPU, _BYTES = 0, 1
@@ -32,30 +34,56 @@ _FLOORS = (
     ("Back", _BYTES, "busy-100", 1.6),
 )
 _MAX_INCOMPLETE_RATIO = 1.6
+_OUTAGE_BASELINE = "44e613419"
+# A cluster, an action, and the highest ratio of its CPU to that baseline's.
+_OUTAGE_FLOORS = (
+    ("outage", LOSE, 1.0),
+    ("outage", RUN, 1.0),
+    ("outage-100", LOSE, 0.85),
+    ("outage-100", RUN, 0.7),
+    ("outage-300", LOSE, 0.65),
+)
 
 
-def _summarize(board: EverydayBoard) -> _Costs:
-    costs = {label: list(map(median, zip(*samples, strict=True))) for label, samples in board.samples.items()}
-    return costs | {"The loop": [sum(costs[label][figure] for label in LOOP) for figure in (_CPU, _BYTES)]}
+def _summarize(board: LoopBoard) -> _Costs:
+    return {label: list(map(median, zip(*samples, strict=True))) for label, samples in board.samples.items()}
 
 
 def _measure_cluster(name: str, options: argparse.Namespace, parser: argparse.ArgumentParser) -> list[_Costs]:
     """Return the costs on this checkout, and then those on the baseline if there is one."""
-    objects = CLUSTERS[name](options.seed)
     with ExitStack() as stack:
         checkouts = [ROOT, *([prepare_checkout(options.baseline, stack, parser)] if options.baseline else [])]
         servers = [stack.enter_context(run_server(checkout)) for checkout in checkouts]
-        boards = [EverydayBoard(server, name, stack, objects) for server in servers]
-        for server in servers:
-            server.calibrate()
-        measure = partial(measure_action, boards)
-        measure("First board", EverydayBoard.load)
-        play_loop(lambda _, *action, **times: measure("", *action, **times))
-        for _ in range(options.rounds):
-            play_loop(measure)
-        if options.all:
-            play_other_actions(measure)
-        return list(map(_summarize, boards))
+        return (_measure_outage if name in OUTAGES else _measure_loop)(name, servers, stack, options)
+
+
+def _measure_loop(name: str, servers: list[Server], stack: ExitStack, options: argparse.Namespace) -> list[_Costs]:
+    objects = CLUSTERS[name](options.seed)
+    boards = [EverydayBoard(server, name, stack, objects) for server in servers]
+    for server in servers:
+        server.calibrate()
+    measure = partial(measure_action, boards)
+    measure("First board", EverydayBoard.load)
+    play_loop(lambda _, *action, **times: measure("", *action, **times))
+    for _ in range(options.rounds):
+        play_loop(measure)
+    if options.all:
+        play_other_actions(measure)
+    return [
+        costs | {"The loop": [sum(costs[label][figure] for label in LOOP) for figure in (_CPU, _BYTES)]}
+        for costs in map(_summarize, boards)
+    ]
+
+
+def _measure_outage(name: str, servers: list[Server], stack: ExitStack, options: argparse.Namespace) -> list[_Costs]:
+    boards = [OutageBoard(server, "measured", stack, OUTAGES[name], options.seed) for server in servers]
+    for server in servers:
+        server.calibrate()
+    measure = partial(measure_action, boards)
+    measure("", OutageBoard.warm_up)
+    for _ in range(options.rounds):
+        play_outage(measure, OUTAGES[name])
+    return list(map(_summarize, boards))
 
 
 def _print_costs(name: str, sides: list[_Costs]) -> None:
@@ -69,6 +97,9 @@ def _print_costs(name: str, sides: list[_Costs]) -> None:
 
 def _list_ratios(results: dict[str, list[_Costs]], baseline: str | None) -> Iterator[tuple[str, float, float]]:
     """Yield the title, the ratio and the limit of each floor that has been measured."""
+    for name, label, limit in _OUTAGE_FLOORS if baseline == _OUTAGE_BASELINE else ():
+        if sides := results.get(name):
+            yield f"{label}, CPU of {name}", sides[0][label][_CPU] / sides[1][label][_CPU], limit
     if "busy-1000" not in results:
         return
     busy = results["busy-1000"][0]
@@ -87,15 +118,17 @@ def _list_ratios(results: dict[str, list[_Costs]], baseline: str | None) -> Iter
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("names", nargs="*", choices=CLUSTERS, help="default: all")
-    parser.add_argument("--baseline", help=f"directory or git revision to compare with; floors need {_FLOOR_BASELINE}")
-    parser.add_argument("--rounds", type=int, default=3, help="times to measure the loop")
-    parser.add_argument("--seed", type=int, default=1, help="of the busy clusters")
+    floors = f"{_FLOOR_BASELINE}, or {_OUTAGE_BASELINE} for an outage"
+    parser.add_argument("names", nargs="*", choices=[*CLUSTERS, *OUTAGES], help="default: all")
     parser.add_argument(
-        "--all", action="store_true", help="also measure pages, the admin, kubectl, commands and a lost zone"
+        "--baseline",
+        help=f"directory or git revision to compare with; floors need {floors}",
     )
+    parser.add_argument("--rounds", type=int, default=3, help="times to measure the loop or the outage")
+    parser.add_argument("--seed", type=int, default=1, help="of the busy clusters")
+    parser.add_argument("--all", action="store_true", help="also measure pages, the admin, kubectl and commands")
     options, results = parser.parse_args(), {}
-    for name in options.names or CLUSTERS:
+    for name in options.names or [*CLUSTERS, *OUTAGES]:
         results[name] = _measure_cluster(name, options, parser)
         _print_costs(name, results[name])
     ratios = list(_list_ratios(results, options.baseline))

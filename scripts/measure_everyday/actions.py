@@ -29,7 +29,6 @@ class EverydayBoard(LoopBoard):
         server.run_command("import-cluster", name, file={"apiVersion": "v1", "kind": "List", "items": objects})
         nodes = [one for one in objects if one["kind"] == "Node"]
         self._nodes = [node["metadata"]["name"] for node in nodes[10:]]
-        self._zone = nodes[0]["metadata"]["labels"]["topology.kubernetes.io/zone"]
         front = next(one for one in objects if (one["kind"], one["metadata"]["name"]) == ("Deployment", "front"))
         self._replicas = front["spec"]["replicas"]
 
@@ -83,9 +82,6 @@ class EverydayBoard(LoopBoard):
                 raise
         self.samples[label].append((sum(os.times()[2:4]) - before, 0))
 
-    def lose_zone(self) -> None:
-        self.change("lose", selected=f"zone:{self._zone}")
-
 
 def play_loop(measure: Measure) -> None:
     """Take the actions of `LOOP`, starting from the snapshot."""
@@ -118,5 +114,4 @@ def play_other_actions(measure: Measure) -> None:
     measure("", EverydayBoard.connect)
     measure("kubectl get pods -A", EverydayBoard.list_all_pods)
     measure("kubectl scale", EverydayBoard.patch_scale)
-    measure("Lose a zone", EverydayBoard.lose_zone)
     measure("", EverydayBoard.return_to_snapshot)

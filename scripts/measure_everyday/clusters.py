@@ -23,7 +23,7 @@ def _add_front(objects: _Manifests) -> _Manifests:
     return [*objects, *namespace, *make_deployment("front", "shop", 100, "", [""] * 40)]
 
 
-def _make_busy(nodes: int, seed: int) -> _Manifests:
+def make_busy(nodes: int, seed: int) -> _Manifests:
     return _add_front(build_cluster(nodes, seed=seed))
 
 
@@ -69,8 +69,8 @@ def _copy_objects(objects: _Manifests, number: int) -> Iterator[dict[str, Any]]:
 
 
 CLUSTERS: dict[str, Callable[[int], _Manifests]] = {
-    "busy-100": partial(_make_busy, 100),
-    "busy-1000": partial(_make_busy, 1000),
+    "busy-100": partial(make_busy, 100),
+    "busy-1000": partial(make_busy, 1000),
     "incomplete-1000": partial(_make_incomplete, 1000),
     "loop-1000": lambda _: list(make_cluster(1000)),
     "production-300": lambda _: _multiply_production(10),
