@@ -1,12 +1,15 @@
 """The status line in a browser: its height, its disclosure, a long sentence, and a refusal."""
 
+import threading
 from urllib.parse import urlsplit
 
 from playwright.sync_api import expect
 
+from dashboard.board.edits import forecast_progress
 from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.services.loading.imports import DEMOS
+from scheduler.services.trials import forecasts
 from tests.browser import looks
 from tests.browser.conftest import elsewhere
 from tests.browser.pages import run_to_end
@@ -68,6 +71,22 @@ def test_the_board_needs_one_request_for_an_edit_with_its_forecast(visit, writer
     expect(page.locator("#edit-menu .edit-outcome")).to_contain_text("default/late would go to node-")
     expect(page.locator("node-rows")).to_contain_text("forecast", ignore_case=True)
     assert [path for path in paths if path.startswith("/c/")] == ["/c/test/late-frame.json"]
+
+
+def test_a_long_forecast_shows_its_progress(visit, writer, monkeypatch):
+    is_seen, summarize = threading.Event(), forecasts.summarize_pair
+    monkeypatch.setattr(forecast_progress, "_CHECK_SECONDS", 0)
+    monkeypatch.setattr(forecast_progress, "_REPORT_SECONDS", 0)
+    monkeypatch.setattr(forecasts, "summarize_pair", lambda *arguments: (is_seen.wait(30), summarize(*arguments))[1])
+    cluster = elsewhere(a_cluster, 2, 0, 0, "test")
+    page = visit().log_in().open("/c/test/")
+    elsewhere(services.objects_apply, cluster.pk, [a_pod("late")])
+    try:
+        expect(page.locator("#status-note")).to_contain_text("The forecast has simulated")
+    finally:
+        is_seen.set()
+    expect(page.locator("#status-sentence")).to_contain_text("default/late would go to node-")
+    expect(page.locator("#status-note")).not_to_contain_text("so far")
 
 
 def test_an_effect_does_not_push_the_new_value_out_of_the_title(visit, writer):
