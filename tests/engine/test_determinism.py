@@ -1,19 +1,35 @@
-"""The same commands give the same log, byte for byte: in two runs, and in another process with another hash seed."""
+"""The same commands give the same log, byte for byte: in two runs, and in other processes with other hash seeds."""
 
+import gzip
 import hashlib
+import json
 import os
 import subprocess
 import sys
+from contextlib import ExitStack
+from subprocess import PIPE
 
+import msgspec
 import pytest
 from hypothesis import given, settings
 
+from scheduler.analysis.playing.stepping import examine_snapshot
 from scheduler.engine.admission.admission import Context, admit
-from scheduler.engine.commands import LoadScenario
+from scheduler.engine.commands import LoadScenario, UpdateObject
+from scheduler.engine.events import Event
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.parts import Departures
+from scheduler.engine.volumes.zones import ZONE, get_zone
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
+from scheduler.what_if.case import apply_case
+from scheduler.what_if.forecast.runs import ForecastRun
+from scheduler.what_if.outage import record_outage
+from scheduler.what_if.question import Question
 from tests.engine.logs import encode_log
 from tests.engine.random_commands import lived, scripts
 from tests.engine.scenario import START_US, Scenario, a_node, a_pod, with_metadata
@@ -57,14 +73,36 @@ def test_another_seed_gives_another_log():
     assert digest(a_busy_week(seed=1)) != digest(a_busy_week(seed=2))
 
 
+def play_outage() -> list[Event]:
+    """Lose a zone of the demo, which has Karpenter, and meanwhile update a DaemonSet on nodes that it only keeps."""
+    objects = json.loads(gzip.decompress(PRODUCTION_DUMP.read_bytes()))["items"]
+    state = load_simulation(objects, {}, start_us=START_US)
+    facts, question = examine_snapshot(state), Question("outage", selector=f"{ZONE}={get_zone(list_nodes(state)[0])}")
+    events = apply_case(state, lambda _: facts, question, record_outage(state, question))
+    daemon_set = state.get_manifest(state.cluster.list_keys("DaemonSet")[0])
+    tolerations = [{"operator": "Exists", "effect": "NoExecute"}]
+    spec = {"template": {"spec": {"tolerations": tolerations}}}
+    events += state.handle(UpdateObject("DaemonSet", merge_patch(daemon_set, {"apiVersion": "apps/v1", "spec": spec})))
+    run = ForecastRun(state, lambda _: facts, 1_000, None)
+    run.play()
+    assert any(getattr(event.happening, "object_kind", "") == "NodeClaim" for event in run.events)
+    return events + run.events
+
+
+def digest_logs() -> str:
+    """Unlike `digest`, this depends on the order of keys, which the stored log keeps."""
+    return hashlib.sha256(msgspec.json.encode([a_busy_week().log, play_outage()])).hexdigest()
+
+
 @pytest.mark.slow
-def test_another_process_with_another_hash_seed_gives_the_same_log():
-    program = "from tests.engine.test_determinism import a_busy_week, digest; print(digest(a_busy_week()))"
-    environment = {**os.environ, "PYTHONHASHSEED": "4711"}
-    found = subprocess.run(
-        [sys.executable, "-c", program], env=environment, capture_output=True, text=True, check=True, timeout=60
-    )
-    assert found.stdout.strip() == digest(a_busy_week())
+def test_processes_with_other_hash_seeds_give_the_same_log():
+    command = [sys.executable, "-c", "from tests.engine.test_determinism import digest_logs; print(digest_logs())"]
+    with ExitStack() as stack:
+        others = [
+            stack.enter_context(subprocess.Popen(command, env=os.environ | {"PYTHONHASHSEED": seed}, stdout=PIPE))
+            for seed in ("1", "4711")
+        ]
+        assert {digest_logs()} == {other.communicate(timeout=300)[0].decode().strip() for other in others}
 
 
 @pytest.mark.slow
