@@ -363,6 +363,8 @@ class GivingWay:
         self._head_start_end = thread_time() + _HEAD_START_SECONDS
 
     def __call__(self, stage: str, done: int, total: int) -> None:
+        if not ShareProcess.other_requests:  # it is called at every step, and the thread's clock is a system call
+            return
         pause = min(2 * (thread_time() - self._head_start_end), MAX_PAUSE_SECONDS)
         if pause < _POLL_SECONDS:
             return
