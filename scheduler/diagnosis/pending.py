@@ -4,7 +4,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import replace
 from itertools import compress, islice
 
-from msgspec import convert, structs, to_builtins
+from msgspec import convert, json, structs, to_builtins
 
 from scheduler.analysis.causes.cause_codes import Trait
 from scheduler.analysis.causes.evidence import REACTION_US, STARTUP_US, Evidence, get_created_us, quote
@@ -120,12 +120,12 @@ def _trace_resource(evidence: Evidence, resource: str, conflict: Conflict | None
 
 def _trace_nodes(evidence: Evidence, cycle: Cycle) -> Iterator[RootCause]:
     """Yield the causes of the nodes that would take the pod if they were healthy and not cordoned."""
-    nodes, proviso = _list_unavailable_nodes(cycle), ""
+    nodes, proviso = _list_unavailable_nodes(evidence, cycle), ""
     if not nodes and evidence.terminating and (leaving := _suspect_terminating(evidence, _find_closed(cycle))).pods:
         emptied = leaving.filter_without(cycle.pod.pod)
         if len(emptied.feasible):  # it only waits for those pods
             return
-        nodes = [node for node in _list_unavailable_nodes(emptied) if node.name in leaving.nodes]
+        nodes = [node for node in _list_unavailable_nodes(evidence, emptied) if node.name in leaving.nodes]
         proviso = ", once the Terminating pods there are gone"
     names = tuple(node.name for node in nodes)
     are_starting = all(name_closure(node) == "starting" for node in nodes)
@@ -136,19 +136,21 @@ def _trace_nodes(evidence: Evidence, cycle: Cycle) -> Iterator[RootCause]:
         yield cause.prepend(Link(text, "simulated", nodes=names))
 
 
-def _list_unavailable_nodes(cycle: Cycle) -> list[Node]:
+def _list_unavailable_nodes(evidence: Evidence, cycle: Cycle) -> list[Node]:
     """Return the nodes that reject the pod only by a cordon or a temporary taint."""
     if not (failures := find_failures(cycle)):
         return []
     others = [failure for failure in failures if failure.reason.code not in NODE_STATE_REASONS]
-    tolerations = cycle.pod.pod.spec.tolerations or []
+    tolerations, nodes = cycle.pod.pod.spec.tolerations or [], cycle.snapshot.columns.nodes
 
-    def is_only_unavailable(node: Node) -> bool:
+    def is_reserved(node: Node) -> bool:
         sources = (identify_taint(taint) for taint in node.taints if first_untolerated([taint], tolerations))
-        return all(source and source.is_temporary for source in sources)
+        return not all(source and source.is_temporary for source in sources)
 
-    suitable = compress(cycle.snapshot.columns.nodes, ~union_rows(others, len(cycle.snapshot)))
-    return list(filter(is_only_unavailable, suitable))
+    key = "reserved nodes", cycle.snapshot.version("Node"), json.encode(tolerations)
+    reserved = evidence.remember(key, lambda: {node.name for node in nodes if is_reserved(node)})
+    suitable = list(compress(nodes, ~union_rows(others, len(cycle.snapshot))))
+    return [node for node in suitable if node.name not in reserved] if reserved else suitable
 
 
 def _find_closed(cycle: Cycle) -> frozenset[str]:

@@ -7,6 +7,7 @@ from typing import cast
 from scheduler.analysis.room.blockers import LACKS_ROOM, trace_rollout
 from scheduler.analysis.room.more_replicas import rank_revision
 from scheduler.analysis.room.preview import preview_filters
+from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.formatting import format_name, list_names
@@ -15,7 +16,7 @@ from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
-from scheduler.selectors.problems import describe_overriding_diagnosis
+from scheduler.selectors.problems import build_pod_finder, describe_overriding_diagnosis
 from scheduler.what_if.fit_errors import capitalize_phrase
 
 _MAX_COMPARED = 8  # each can take a pass over all nodes
@@ -59,9 +60,10 @@ def describe_waiting(state: Simulation, pods: Sequence[Pod], *, is_labelled: boo
         if len(distinct) <= _MAX_COMPARED and not any(_are_alike(pod, other) for other in distinct):
             distinct.append(pod)
 
-    cause = _find_shared_cause(distinct, partial(_describe_cause, state, "Each" if pods[1:] else "It"))
+    finder = build_pod_finder(state, distinct if len(distinct) <= _MAX_COMPARED else pods[:1])
+    cause = _find_shared_cause(distinct, partial(_describe_cause, finder, "Each" if pods[1:] else "It"))
     if cause is None:
-        return _name_cause(get_key("Pod", pods[0]), _describe_cause(state, "It", pods[0]))
+        return _name_cause(get_key("Pod", pods[0]), _describe_cause(finder, "It", pods[0]))
     label = f"{len(pods):,} Pending pods" if pods[1:] else f"`{pods[0].key}`"
     return f"{label}: {cause}" if cause and is_labelled else cause
 
@@ -72,7 +74,7 @@ def _are_alike(pod: Pod, other: Pod) -> bool:
     return owner is not None and owner == get_controller(other) and pod.spec == other.spec
 
 
-def _describe_cause(state: Simulation, subject: str, pod: Pod) -> str:
+def _describe_cause(finder: ProblemFinder, subject: str, pod: Pod) -> str:
     """Return sentences on why a Pending pod has no node: a gate, its diagnosis, the filters or a stuck rollout.
 
     `subject` is the word for the pod, "It" or "Each". The result is "" if the pod is not queued, a node would take it,
@@ -80,11 +82,12 @@ def _describe_cause(state: Simulation, subject: str, pod: Pod) -> str:
     """
     if gates := pod.spec.scheduling_gates:
         return f"Held by the scheduling {'gates' if gates[1:] else 'gate'} {list_names(gate.name for gate in gates)}."
+    state = finder.simulation
     queued = state.queued(pod.key)
     cycle = preview_filters(state, pod.key) if queued and queued.place != GATED else None
     if cycle is None or cycle.error or len(cycle.feasible):
         return ""
-    if overriding := describe_overriding_diagnosis(state, pod.key):
+    if overriding := describe_overriding_diagnosis(state, pod.key, finder):
         return overriding
     if not _holds_up_rollout(state, pod):
         return describe_pending(cycle, find_conflict(cycle, subject=subject))

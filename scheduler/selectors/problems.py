@@ -209,19 +209,24 @@ def diagnose_pods(simulation: Simulation, pods: Collection[Pod], observed_us: in
     It may take a dry run, which can end once they are bound. Unlike Problems, it does not tell what edits have caused.
     `observed_us` is when a mirror last saw its cluster, or 0.
     """
-    finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, focus=[pod.key for pod in pods], observed_us=observed_us)
+    finder = build_pod_finder(simulation, pods, observed_us)
     return {pod.key: finder.diagnose(pod) for pod in pods}
 
 
-def describe_overriding_diagnosis(simulation: Simulation, key: str) -> str:
+def build_pod_finder(simulation: Simulation, pods: Collection[Pod], observed_us: int = 0) -> ProblemFinder:
+    """Return the finder of `diagnose_pods`, for a caller that may not need to diagnose them all."""
+    return ProblemFinder(simulation, steps=DRY_RUN_STEPS, focus=[pod.key for pod in pods], observed_us=observed_us)
+
+
+def describe_overriding_diagnosis(simulation: Simulation, key: str, finder: ProblemFinder | None = None) -> str:
     """Return the headline of a queued pod's diagnosis if that overrides what one simulated attempt says, or else "".
 
-    It does so, for example, when pods compete for the same room.
+    It does so, for example, when pods compete for the same room. Several pods can share a `finder`.
     """
     queued = simulation.queued(key)
     if queued is None or queued.place == IN_FLIGHT or not needs_diagnosis(queued.pod):
         return ""
-    diagnosis = diagnose_pods(simulation, [queued.pod])[key]
+    diagnosis = (finder or build_pod_finder(simulation, [queued.pod])).diagnose(queued.pod)
     return diagnosis.build_headline(queued.pod) if diagnosis.overrides_simulation else ""
 
 

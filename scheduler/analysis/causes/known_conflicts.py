@@ -2,12 +2,12 @@
 
 from collections.abc import Collection
 
+from scheduler.analysis.causes.attempt_memory import adopt_results, recall_results
 from scheduler.analysis.causes.pod_shapes import identify_shape
 from scheduler.analysis.workloads.lost_nodes import list_lost_nodes
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict, find_conflict, word_conflict
 from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.engine.state.families import Memory
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 
@@ -28,7 +28,8 @@ def recall_conflict(
 
     if not is_pending:
         return find_conflict(filter_nodes(), lost)
-    known, asked = _get_known(state), frozenset(lost)
+    known: _Known = recall_results(state, Conflict)
+    asked = frozenset(lost)
     if (sample.key, asked) not in known:
         # A verdict leaves out the lost nodes, and the diagnosis that follows it names them.
         losses = list(dict.fromkeys([asked, frozenset(), frozenset(list_lost_nodes(state))]))
@@ -39,28 +40,7 @@ def recall_conflict(
 
 def adopt_conflicts(state: SimulationState, other: SimulationState) -> None:
     """Take over the conflicts that are known of `other`, if the scheduler sees exactly the same in both states."""
-    known, offered = _get_known(state), dict(_get_known(other))
-    if not offered.keys() <= known.keys() and _describe_whole(state) == _describe_whole(other):
-        known.update(offered)
-
-
-def _get_known(state: SimulationState) -> _Known:
-    cluster = state.cluster
-    memory = cluster.derive(Conflict, cluster.objects, Memory(), lambda *_: Memory(), is_inherited=True)
-    return memory.recall(lambda _: _Known(), _list_inputs(state), Conflict)
-
-
-def _list_inputs(state: SimulationState) -> tuple[object, ...]:
-    """Return all that an attempt's filters read besides the objects."""
-    names = state.cluster.peek_snapshot().names
-    return state.now_us, state.configuration, state.settings, state.nominated_pods(), names
-
-
-def _describe_whole(state: SimulationState) -> tuple[object, ...]:
-    """Return the objects and the other inputs. Orders count too, because they decide what a text names first."""
-    objects = {kind: list(by_key.values()) for kind, by_key in state.cluster.objects.items() if by_key}
-    placed = [[info.key for info in node.pods] for node in state.cluster]
-    return _list_inputs(state), placed, objects
+    adopt_results(state, other, Conflict)
 
 
 def _choose_sample(state: SimulationState, pod: Pod) -> Pod:

@@ -9,6 +9,7 @@ from enum import StrEnum
 from itertools import chain
 from typing import Literal, NamedTuple
 
+from scheduler.analysis.causes.attempt_memory import recall_results
 from scheduler.analysis.workloads.subsets import find_composite
 from scheduler.analysis.workloads.summaries import find_top_owner
 from scheduler.analysis.workloads.withdrawn_pods import may_reallocate, would_fit
@@ -419,9 +420,12 @@ def _iterate_periodic_retries(state: Simulation, failures: Failures) -> Iterator
         due_us = get_backoff_release_us(state, queued)
         if due_us is not None and not failures.is_exhausted(queued.key):
             yield Timer(due_us, "retry", _get_pod_key(queued.key))
+    fits: dict[str, bool] = recall_results(state, would_fit) if stale else {}  # a run's end is judged several times
     for queued in stale.values():
         due_us = get_leftover_flush_us(state, queued.entry.timestamp_us)
-        if due_us is not None and would_fit(state, queued.pod):
+        if due_us is not None and queued.key not in fits:
+            fits[queued.key] = would_fit(state, queued.pod)
+        if due_us is not None and fits[queued.key]:
             yield Timer(due_us, "retry", _get_pod_key(queued.key))
 
 
