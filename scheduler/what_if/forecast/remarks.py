@@ -35,6 +35,7 @@ def list_remarks(pair: RunPair, tense: Tense) -> list[str]:
         _describe_autoscalers,
         _describe_duration,
         _describe_waits,
+        _describe_skipped_retries,
     )
     clauses = (clause for describe in describers for clause in describe(pair, tense))
     return list(filter(None, [describe_overdue(get_table(pair).overdue, tense), *clauses]))
@@ -43,6 +44,12 @@ def list_remarks(pair: RunPair, tense: Tense) -> list[str]:
 def _describe_unreached_nodes(pair: RunPair, tense: Tense) -> Iterator[str]:
     if names := list_names(pair.assessment.unreached_nodes):
         yield f"the drain {'did' if tense is Tense.PAST else 'would'} not get to {names}"
+
+
+def _describe_skipped_retries(pair: RunPair, tense: Tense) -> Iterator[str]:
+    if pair.edited.has_skipped_retries:
+        differing = "times" if pair.has_keyed_draws else "times and ties"
+        yield f"a forecast of this length skips retries that cannot succeed, so the {differing} of Run can differ"
 
 
 def _describe_risks(pair: RunPair, tense: Tense) -> Iterator[str]:

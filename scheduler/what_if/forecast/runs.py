@@ -67,11 +67,15 @@ class ForecastRun(Run):
         self.check_demand(summarize_workloads(self.after).values())
         self.settle()
         self.last_seq, self.end_us = self.after.seq, self.after.now_us
-        if self._retries.has_skipped:  # Run's cycles come at other times, but its evictions do not
+        if self.has_skipped_retries:  # Run's cycles come at other times, but its evictions do not
             self.end_us = self._evicted_us or self.start_us
         if self.readiness.losers:
             old, new = summarize_workloads(self.source), summarize_workloads(self.after)
             self.dips = find_dips(self.readiness, old, new, self.source.seq, self.last_seq)
+
+    @property
+    def has_skipped_retries(self) -> bool:
+        return self._retries.has_skipped
 
     @property
     def is_idle(self) -> bool:

@@ -68,6 +68,7 @@ def test_a_long_forecast_skips_futile_retries_and_still_ends_as_run_does(cluster
     monkeypatch.setattr(runs, "EXACT_STEPS", 0)
     forecast, end = forecast_last(cluster), forecasts.get_pair(cluster, [get_last_edit(cluster)]).edited.after
     assert forecast.is_drawable
+    assert "skips retries" in forecast.outcome.details
     check_forecast_counts(cluster)
     finish_run(cluster)
     played = store.state_at(cluster.pk)
