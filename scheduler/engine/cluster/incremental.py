@@ -3,7 +3,7 @@
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from itertools import compress, filterfalse, islice
-from operator import is_not
+from operator import attrgetter, is_not
 from typing import Any, NamedTuple, cast
 
 from scheduler.engine.objects import KubernetesObject
@@ -78,12 +78,10 @@ class IncrementalCache:
         own = self._own_entries.get(name)
         earlier, value = own or self._entries.get(name, ({}, empty))
         current = self._copy_versions(objects, numbers, earlier)
-        differences = {
-            kind: self._compare(kind, earlier.get(kind, _NO_VERSION).objects, current.get(kind, _NO_VERSION).objects)
-            for kind in earlier | current
-        }
-        if any(difference.keys for difference in differences.values()):
-            value = update(value, differences)
+        if current != earlier:  # the numbers decide that, and most calls find no change
+            differences = {kind: self._compare(kind, earlier, current) for kind in earlier | current}
+            if any(map(attrgetter("keys"), differences.values())):
+                value = update(value, differences)
         if is_inherited:
             self._own_entries[name] = current, value
         if own is None:
@@ -109,7 +107,8 @@ class IncrementalCache:
             versions[kind] = version
         return versions
 
-    def _compare(self, kind: str, old: _Objects, new: _Objects) -> Difference:
+    def _compare(self, kind: str, earlier: Mapping[str, _Version], current: Mapping[str, _Version]) -> Difference:
+        old, new = earlier.get(kind, _NO_VERSION).objects, current.get(kind, _NO_VERSION).objects
         if old is new:
             return Difference(old, new, ())
         if not old:

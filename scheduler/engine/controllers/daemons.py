@@ -36,9 +36,9 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     pods = owned_pods(state, key)
     used = {updated, *pods.revisions}
     ineligible = sorted({pod.meant_for for pod in pods}.difference(eligible))
-    others = (state.cluster.get("Node", "", name) for name in ineligible)
+    others = [state.cluster.get("Node", "", name) for name in ineligible]
     may_stay = eligible_nodes(template, [node for node in others if isinstance(node, Node)], effects=("NoExecute",))
-    if len(state.node_timers.evictions):  # the pods of a deleted node are left to the garbage collector
+    if not all(others):  # the pods of a deleted node are left to the garbage collector
         orphans = (state.pods[name] for name in sorted(list_orphaned_pods(state)))
         may_stay = [*may_stay, *(pod.node_name for pod in orphans if pod.namespace == key[1] and pods.get(pod.name))]
     awaits = state.has_grace_periods or (bool(pods.terminating) and has_cut_off_pod(state, key))

@@ -159,7 +159,8 @@ def _plan_replacements(
     as many as maxUnavailable allows. That includes pods on nodes that are not `eligible` for a new one.
     """
     strategy = spec.get("updateStrategy") or {}
-    if strategy.get("type") == "OnDelete":
+    old = [node for node, pod in kept.items() if pod.revision != updated]
+    if not old or strategy.get("type") == "OnDelete":
         return []
     max_unavailable = resolve_int_or_percent(
         (strategy.get("rollingUpdate") or {}).get("maxUnavailable"), len(eligible), up=True, absent=1
@@ -167,7 +168,6 @@ def _plan_replacements(
     seconds = spec.get("minReadySeconds") or 0
     down = {node for node, pod in kept.items() if not pod.is_available(seconds, now_us)}
     room = max(max_unavailable, 1) - len(down) - sum(node not in kept for node in eligible)
-    old = [node for node, pod in kept.items() if pod.revision != updated]
     up = [node for node in old if node not in down]
     chosen = [node for node in old if node in down] + up[: max(room, 0)]
     return [PodDeletion(kept[node].name, "replaced") for node in chosen]

@@ -24,8 +24,9 @@ from scheduler.engine.autoscalers.karpenter.resources import (
 from scheduler.engine.clock import parse_time
 from scheduler.engine.cluster.affinity_terms import NO_TERMS
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import Affinity, KubernetesObject, NodeAffinity, Pod, Taint, Toleration, Workload, decode
+from scheduler.engine.objects import Affinity, NodeAffinity, Pod, Taint, Toleration, Workload, decode
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.objects.nulls import copy_without_nulls
 from scheduler.engine.objects.pods import is_active
@@ -38,23 +39,28 @@ def is_owned_by(pod: Pod, kind: str, api_version: str = "apps/v1") -> bool:
     return any(owner.kind == kind and owner.api_version in (api_version, "") for owner in owners)
 
 
-def find_daemon_pods(objects: Mapping[str, Mapping[str, KubernetesObject]]) -> list[Pod]:
+def find_daemon_pods(cluster: ClusterState) -> list[Pod]:
     """Return one pod for each DaemonSet, in the order of their names: its newest, or else one made from its template.
 
     A DaemonSet that the input lacks is known from its pods, as long as one of them is active.
     """
-    owned: dict[tuple[str, str], list[Pod]] = {}
-    for pod in cast(Iterable[Pod], objects.get("Pod", {}).values()):
-        if (owner := get_controller(pod)) and owner.kind == "DaemonSet" and owner.api_version in ("apps/v1", ""):
-            owned.setdefault((namespace_of(pod), owner.name), []).append(pod)
+    by_key, groups = cast(Mapping[str, Pod], cluster.objects.get("Pod", {})), cluster.group_keys("Pod", _get_daemon_set)
+    owned = {key: [by_key[name] for name in names] for key, names in groups.items()}
     pods = {key: min(found, key=_rank_newest) for key, found in owned.items()}
     known = {key for key, found in owned.items() if any(map(is_active, found))}
-    for daemon_set in cast(Iterable[Workload], objects.get("DaemonSet", {}).values()):
+    for daemon_set in cast(Iterable[Workload], cluster.objects.get("DaemonSet", {}).values()):
         key = namespace_of(daemon_set), daemon_set.name
         if (template := _read_template(daemon_set)) is not None:
             known.add(key)
             pods[key] = _restore_affinity(pods[key], template) if key in pods else template
     return [pods[key] for key in sorted(known)]
+
+
+def _get_daemon_set(pod: Pod) -> tuple[str, str] | None:
+    """Return the namespace and the name of the pod's DaemonSet, or None."""
+    if (owner := get_controller(pod)) and owner.kind == "DaemonSet" and owner.api_version in ("apps/v1", ""):
+        return namespace_of(pod), owner.name
+    return None
 
 
 def _rank_newest(pod: Pod) -> tuple[int, str]:

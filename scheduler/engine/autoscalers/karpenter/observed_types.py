@@ -30,7 +30,7 @@ def observe_types(
     zones = {_read_labels(machine).get(ZONE, "") for machine in machines}
     zones.update(offering.zone for instance_type in removed for offering in instance_type.offerings)
     zones = zones - {""} or zones
-    keys = sorted(filter(is_machine_label, {*WELL_KNOWN, *(key for machine in machines for key in machine.labels)}))
+    keys = sorted(filter(is_machine_label, WELL_KNOWN.union(*[machine.labels for machine in machines])))
     gone = [instance_type for instance_type in removed if instance_type.name not in by_type]
     return {
         pool.name: [*(_build_type(name, alike, pool, zones, keys) for name, alike in sorted(by_type.items())), *gone]

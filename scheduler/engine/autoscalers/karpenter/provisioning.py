@@ -157,7 +157,7 @@ def list_waiting_pods(state: SimulationState) -> list[Pod]:
 
 def list_daemon_pods(state: SimulationState) -> list[Pod]:
     """Return one pod for each DaemonSet, including those of which the input has only pods."""
-    return find_daemon_pods(state.cluster.objects)
+    return find_daemon_pods(state.cluster)
 
 
 def _read_surroundings(
