@@ -125,8 +125,8 @@ def test_an_autoscalers_nodes_are_a_condition_before_the_run_and_a_fact_after_it
     cluster = DEMOS["autoscaled"]()
     workloads_scale(cluster.pk, [("Deployment", "shop", "storefront")], 12)
     heading, played, _ = read_words(cluster)
-    assert heading.startswith("`shop/storefront` would have **11 of 12** replicas ready, if Karpenter adds ")
-    assert played.startswith("`shop/storefront` ended with **11 of 12** replicas ready, and Karpenter added ")
+    assert heading == "3 more pods of `shop/storefront` would be scheduled, if Karpenter adds 3 nodes."
+    assert played == "3 more pods of `shop/storefront` were scheduled, and Karpenter added 3 nodes."
 
 
 @pytest.mark.slow
