@@ -197,7 +197,10 @@ def test_step_runs_the_cluster_autoscaler_that_the_input_shows(mode, nodes):
 
 
 def test_the_end_names_untouched_workloads_that_are_not_ready():
-    ending = summarize(finish(DEMOS["autoscaled"]())).outlook.text
+    objects = list(autoscaled_manifests())
+    for pod in (one for one in objects if one["kind"] == "Pod" and one["spec"].get("nodeName")):
+        pod["spec"]["tolerations"] = [{"operator": "Exists"}]  # so the lost node keeps its pods
+    ending = summarize(finish(a_cluster(0, 0, 0, more=objects, settings=Settings(controllers=True)))).outlook.text
     assert "`shop/checkout`" in ending.partition("Short of pods:")[2]
 
 
