@@ -9,7 +9,12 @@ from msgspec.structs import replace
 from scheduler.analysis.causes.evidence import Evidence, get_created_us
 from scheduler.analysis.causes.root_causes import Prognosis
 from scheduler.analysis.playing.expansion import start_controllers
-from scheduler.analysis.playing.holds import find_stuck_workloads, has_just_changed, is_backing_off
+from scheduler.analysis.playing.holds import (
+    find_stuck_workloads,
+    has_just_changed,
+    is_job_backing_off,
+    is_real_workload,
+)
 from scheduler.analysis.playing.preparation import Preparation, prepare_object
 from scheduler.analysis.playing.resumption import find_resumption, leave_out
 from scheduler.analysis.workloads.health import Health
@@ -106,20 +111,17 @@ def list_unfinished_workloads(state: Simulation, resumption: Resume) -> list[Wor
     unfinished = [
         summary
         for key, summary in summarize_workloads(state).items()
-        if summary.members and (key in owners or (summary.has_status and _is_real(summary) and _is_unfinished(summary)))
+        if summary.members
+        if key in owners or (summary.has_status and is_real_workload(summary) and _is_unfinished(summary))
         if not (summary.omitted or summary.is_too_large) and families[key].recall(is_controllable)
     ]
     stuck = find_stuck_workloads(state) if unfinished else ()
     return [summary for summary in unfinished if summary.key not in stuck]
 
 
-def _is_real(summary: WorkloadSummary) -> bool:
-    return any(member.metadata.generation for member in summary.members.values())
-
-
 def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[ObjectKey]) -> bool:
     """Return whether its pods come and go, or it is incomplete or rolling out, and has just changed."""
-    if summary.key in owners or is_backing_off(summary):
+    if summary.key in owners or is_job_backing_off(summary):
         return True
     return _is_unfinished(summary) and any(map(is_from_cluster, summary.pods)) and has_just_changed(evidence, summary)
 
@@ -136,7 +138,7 @@ def _acts_like_real_controller(evidence: Evidence, summary: WorkloadSummary) -> 
     family = get_families(evidence.state).by_owner[summary.key]
     if not summary.members or summary.is_too_large or not family.recall(is_controllable):
         return False
-    if not (summary.pods or summary.key in evidence.inactive or is_backing_off(summary)):
+    if not (summary.pods or summary.key in evidence.inactive or is_job_backing_off(summary)):
         return False
     inaction = trace_inaction(evidence, summary)
     return not (evidence.reports.list_creation_failures(summary) or (inaction and inaction.progress is Prognosis.STUCK))

@@ -1,6 +1,7 @@
 """Finds the problems of a snapshot that a simulation would remove by itself, because it does not have their cause."""
 
 from scheduler.analysis.playing.expansion import is_expandable
+from scheduler.analysis.playing.holds import is_real_workload
 from scheduler.analysis.workloads.summaries import summarize_workloads
 from scheduler.diagnosis.clusters import diagnose_cluster
 from scheduler.diagnosis.pods import needs_diagnosis
@@ -37,7 +38,7 @@ def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | 
         pods |= {pod.key for pod in placed if is_reported or is_from_cluster(pod)}
         old, new = finder.evidence.workloads.get(symptom.subject), settled.get(symptom.subject)
         if old and new and old.key not in resumed and {pod.uid for pod in old.pods} != {pod.uid for pod in new.pods}:
-            is_real = any(member.metadata.generation for member in old.members.values())
+            is_real = is_real_workload(old)
             is_explained = symptom.problem and symptom.problem.diagnosis.root_causes
             if is_real and (is_explained or not is_expandable(snapshot, old)):
                 workloads |= old.members.keys()

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from scheduler.analysis.playing.resumption import find_resumption
 from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.controllers.names import record_name
-from scheduler.engine.controllers.resumption import NOTHING
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import key_of
@@ -101,8 +100,7 @@ def _has_lost_timers(state: Simulation) -> bool:
         return False
     imported = fork(state)
     imported.node_timers = NodeTimers()
-    if (resumption := find_resumption(imported)) != NOTHING:
-        imported.handle(resumption)
+    imported.handle(find_resumption(imported))
     return imported.node_timers.dump() != state.node_timers.dump()
 
 

@@ -27,7 +27,7 @@ class ForecastProgress:
         self._steps, self._reported = 0, self._checked
 
     def __call__(self, stage: str, done: int, total: int) -> None:
-        """Count a step, and give way to other requests. At intervals, report, or raise `Refused` as above."""
+        """Count a step, give way to other requests, and report at intervals. Raises `Refused` after a later edit."""
         self._steps += 1
         self._give_way(stage, done, total)
         if monotonic() - self._checked < _CHECK_SECONDS:

@@ -115,11 +115,16 @@ def _has_fallen_short(state: Simulation, summary: WorkloadSummary) -> bool:
     return "observedGeneration" in status and reported == len(summary.pods)
 
 
+def is_real_workload(summary: WorkloadSummary) -> bool:
+    """Return whether an API server has stored one of the workload's parts."""
+    return any(member.metadata.generation for member in summary.members.values())
+
+
 def _is_about_to_act(evidence: Evidence, summary: WorkloadSummary) -> bool:
     """Return whether the real controller has had no time to act yet."""
-    if not any(member.metadata.generation for member in summary.members.values()):
+    if not is_real_workload(summary):
         return False
-    if is_backing_off(summary) or has_just_changed(evidence, summary):
+    if is_job_backing_off(summary) or has_just_changed(evidence, summary):
         return True
     is_behind = any(
         0 < read_status_count(status_of(member), "observedGeneration") < (member.metadata.generation or 0)
@@ -133,7 +138,7 @@ def _is_controller_manager_down(evidence: Evidence) -> bool:
     return bool(pods) and not any(is_ready(evidence.state, pod) for pod in pods)
 
 
-def is_backing_off(summary: WorkloadSummary) -> bool:
+def is_job_backing_off(summary: WorkloadSummary) -> bool:
     """Return whether a real Job lacks a pod after a failure. Its controller waits before it creates the next."""
     jobs = (member for key, member in summary.members.items() if key[0] == "Job" and summary.missing)
     return any(job.metadata.generation and read_status_count(status_of(job), "failed") for job in jobs)

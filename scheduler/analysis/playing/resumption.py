@@ -190,10 +190,10 @@ def _is_deleted(node: Node) -> bool:
 
 def _is_being_drained(evidence: Evidence, node: Node) -> bool:
     """An older drain is overdue, unless the simulation shows what holds it up."""
-    deleted = node if _is_deleted(node) else None
     claims = (claim for claim in evidence.state.objects("NodeClaim") if claim.metadata.deletion_timestamp)
-    deleted_object = deleted or next(claim for claim in claims if find_claimed_node(evidence.state, claim) is node)
-    if evidence.is_recent(parse_time(deleted_object.metadata.deletion_timestamp), OPERATION_US):
+    own_claims = (claim for claim in claims if find_claimed_node(evidence.state, claim) is node)
+    deleted = node if _is_deleted(node) else next(own_claims)
+    if evidence.is_recent(parse_time(deleted.metadata.deletion_timestamp), OPERATION_US):
         return True
     trial = fork(evidence.state)
     resume_termination(trial, node.name)
