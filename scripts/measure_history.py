@@ -64,7 +64,7 @@ class _Board:
         if self._frame["awaits_simulation"]:
             self._frame = self._get("late-frame.json", page="board").json()["frame"]
         if (edit := self._frame["latest_edit"]) and not self._frame["cycle"]:
-            self._get(f"edits/{edit['number']}/result/", revision=edit["revision"])
+            self._get(f"edits/{edit['number']}/result/", revision=self._frame["edits_revision"])
 
     def _get(self, path: str, **query: str) -> Any:
         return _require_success(self._client.get(self._base + path, query))

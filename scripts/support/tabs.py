@@ -180,8 +180,8 @@ class Tab:
         if "latest_edit" not in frame or frame["awaits_simulation"] or self._is_running() or frame["cycle"]:
             return ""
         if edit := frame["latest_edit"]:
-            has_ended = frame["flags"].get("is_done")
-            return f"edits/{edit['number']}/result/?revision={edit['revision']}{'&ended' if has_ended else ''}"
+            ended = "&ended" if frame["flags"].get("is_done") else ""
+            return f"edits/{edit['number']}/result/?revision={frame['edits_revision']}{ended}"
         has_zones = self.cluster["is_at_rest"] and len(frame["zones"]) > 1
         return f"inspector/zones/?{'at' if self.at else 'shown'}={self.cluster['seq']}" if has_zones else ""
 

@@ -240,6 +240,7 @@ export interface Frame {
   cluster_name?: string;
   cycle?: CycleView | null;
   edits?: string;
+  edits_revision?: number;
   flags?: Record<string, boolean>;
   history?: WorkloadHistory;
   id?: string;
@@ -323,7 +324,6 @@ export interface Lane {
 
 export interface LatestEdit {
   number: number;
-  revision: number;
   seq: number;
 }
 

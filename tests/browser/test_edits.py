@@ -1,5 +1,7 @@
 """Edits and their forecasts: on the production cluster, in the admin, and through the route that settles."""
 
+import re
+
 from playwright.sync_api import expect
 
 from dashboard.board.inspector.node_edits import build_loss
@@ -96,6 +98,21 @@ def test_one_click_shows_what_a_fix_did_and_a_switch_plays_the_run_again_in_plac
     expect(page.locator(".status-refusal")).to_contain_text("Pause first")
     expect(switch).not_to_be_checked()
     visitor.complaints[:] = [text for text in visitor.complaints if "409" not in text]
+
+
+def test_a_result_follows_the_switch_that_turns_the_last_edit_off(visit, writer, tmp_path):
+    cluster = elsewhere(import_objects, tmp_path, [*zoned_nodes(), *running(deployment("web", 1), "a1")])
+    for replicas in (2, 4):
+        elsewhere(patch, cluster, ("Deployment", "default", "web"), {"spec": {"replicas": replicas}})
+        elsewhere(finish_run, cluster)
+    page = visit().log_in().open("/c/test/")
+    sentence = page.locator("#status-sentence")
+    page.locator("#edit-switch-2").click()
+    expect(page.locator("#edit-switch-2")).not_to_be_checked()
+    page.locator("#edit-entry-2").click()
+    expect(sentence).to_contain_text(re.compile("Edit 2: 2 .*would"))
+    page.locator("#edit-switch-1").click()
+    expect(sentence).to_contain_text(re.compile("Edit 2: 3 .*would"))
 
 
 def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):

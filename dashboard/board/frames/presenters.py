@@ -300,6 +300,7 @@ class FramePresenter:
         frame["question"] = self.load_question()
         frame["answer_key"] = self.build_answer_key()
         frame["latest_edit"] = self._describe_latest_edit()
+        frame["edits_revision"] = last.end_seq if (last := self._latest_log.last) else 0
 
     def load_resting_rows(self) -> RowsView | None:
         """Return the rows of the nodes as they are, without a step."""
@@ -307,10 +308,10 @@ class FramePresenter:
 
     def _describe_latest_edit(self) -> LatestEdit | None:
         """Return the number and the first event of the selected edit, or None without one."""
-        selected, last = self.log.selected, self._latest_log.last
-        if selected.edit is None or last is None:
+        selected = self.log.selected
+        if selected.edit is None or self._latest_log.last is None:
             return None
-        return {"number": selected.edit.number, "seq": selected.first_seq, "revision": last.end_seq}
+        return {"number": selected.edit.number, "seq": selected.first_seq}
 
     def present_stage(self) -> Any:
         """Return the frame's `stage`, `cycle`, `preview`, `reconcile` and `verdicts`."""

@@ -74,7 +74,6 @@ class LatestEdit(TypedDict):
 
     number: int
     seq: int  # its first event
-    revision: int  # changes whenever the result of any edit may
 
 
 class WorkloadHistory(TypedDict):
@@ -102,6 +101,7 @@ class Frame(TypedDict, total=False):
     flags: dict[str, bool]
     edits: str
     latest_edit: LatestEdit | None
+    edits_revision: int  # changes whenever the result of any edit may
     timeline: dict[str, Any] | None
     run_list: RunListView | None  # None unless the view asks for it
     history: WorkloadHistory

@@ -29,7 +29,6 @@ export function buildDraftResult(html) {
 
 export class EditResult {
   #address = '';
-  #revision = 0;
   #hasEnded = false;
   /** @type {{own: string, page?: Document | null}} stays while the other tense loads */ #shown = { own: '' };
 
@@ -45,9 +44,8 @@ export class EditResult {
     const say = (/** @type {(Node | string)[]} */ ...words) => ({ head, cause: [h('section', {}, words)] });
     if (isSaved) return say('A saved run has no results of edits.');
     if (state.hidesAnswers) return say('Hide answers is on.');
-    this.#revision = state.latest_edit?.revision ?? this.#revision; // a moment before the edits has none
     if (!state.past && 'is_done' in state.flags) this.#hasEnded = state.flags.is_done; // the tense then changes
-    const own = `${this.base}edits/${number}/result/?revision=${this.#revision}`;
+    const own = `${this.base}edits/${number}/result/?revision=${state.edits_revision}`;
     const address = this.#hasEnded ? `${own}&ended` : own;
     if (!state.awaits_simulation) this.#address = address; // the board's forecast may be this result
     const loaded = this.#address === address ? this.detail.get(state) : undefined;
