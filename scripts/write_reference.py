@@ -203,16 +203,16 @@ def _format_settings() -> Iterator[str]:
         yield from (f"## {heading}", _format_table(("Variable", "Meaning", "Default"), rows))
 
 
-def _describe_signature(signature: Signature) -> tuple[str, str, str]:
+def _describe_signature(signature: Signature) -> tuple[str, str]:
     subject = {"": "The workload", "Node": "The pod's node"}.get(signature.kind, f"A {signature.kind}")
-    return f"`{signature.code}`", f"{subject} {signature.summary}.", signature.advice.format(name="NAME")
+    return f"`{signature.code}`", f"{subject} {signature.summary}."
 
 
 def _format_causes() -> Iterator[str]:
     for heading, causes in CAUSE_GROUPS.items():
         yield f"## {heading}"
         if heading == "Recognised errors":
-            yield _format_table(("Code", "Meaning", "Advice"), sorted(map(_describe_signature, SIGNATURES)))
+            yield _format_table(("Code", "Meaning"), sorted(map(_describe_signature, SIGNATURES)))
             continue
         codes = defaultdict(list)
         for cause in causes:

@@ -39,8 +39,8 @@ def test_every_caveat_has_its_meaning():
     assert list_unexplained("caveats.md", meanings) == []
 
 
-def test_every_recognised_error_has_its_own_summary_and_advice():
-    meanings = [(error.code, f"{error.summary}. | {error.advice.format(name='NAME')}") for error in SIGNATURES]
+def test_every_recognised_error_has_its_own_summary():
+    meanings = [(error.code, error.summary) for error in SIGNATURES]
     assert list_unexplained("causes.md", meanings) == []
 
 
