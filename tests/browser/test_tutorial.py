@@ -1,4 +1,4 @@
-"""Follows the README and docs/tutorial.md, with mouse clicks on the words that they name.
+"""Follows the README, the tutorial and the guide to the dashboard, with mouse clicks on the words that they name.
 
 With TEST_PICTURES set to a directory, it saves the docs' pictures there.
 """
@@ -28,7 +28,8 @@ from tests.scheduler.mirror.feed import Feed
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 README = (DOCS.parent / "README.md").read_text()
-SCHEDULING, DIAGNOSING, SPREADING, OUTAGE = re.split(r"\n## (?:5|8|10)\. ", (DOCS / "tutorial.md").read_text())
+SCHEDULING, SPREADING = (DOCS / "tutorial.md").read_text().split("\n## 4. ")
+GUIDE = (DOCS / "guides/dashboard.md").read_text()
 PICTURES = os.environ.get("TEST_PICTURES")
 WINDOW = DESK if PICTURES else {"width": 1280, "height": 800}
 ON_NAME = {"x": 24, "y": 16}  # px into an entry of the cluster menu, whose summary stands at its right
@@ -61,6 +62,17 @@ def save_picture(page: Page, name: str, last: Locator | None = None) -> None:
 
 def read_bold_phrases(text):
     return iter(re.findall(r"\*\*(.+?)\*\*", text))
+
+
+def read_section(text, heading):
+    return text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+
+
+def warm_up_worker(start_worker):
+    """For pictures, start a worker and give it a first task, which is slow."""
+    if PICTURES:
+        start_worker()
+        elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)
 
 
 def open_demos(visit, *names):
@@ -107,15 +119,33 @@ def wait_for_end(page):
     expect(page.locator("#status")).to_have_attribute("data-state", "end", timeout=180_000)
 
 
-def test_the_readme_leads_from_a_step_to_the_admin_and_to_another_node(visit, writer):
+def type_number(part, number):
+    part.get_by_role("textbox").last.click(click_count=3)
+    part.page.keyboard.type(number)
+
+
+def click_in_bar(page, name):
+    click_words(page.locator("draft-bar").get_by_role("button"), name)
+    expect(page.locator("draft-bar")).to_be_hidden(timeout=30_000)
+
+
+def test_the_readme_leads_from_a_step_to_a_number_a_switch_and_the_admin(visit, writer, start_worker):
+    warm_up_worker(start_worker)
     steps = " ".join(re.findall(r"^\d\. .*", README, re.MULTILINE))
-    phrases, (first_node, second_node) = read_bold_phrases(steps), re.findall(r"`(.+?)`", steps)
+    phrases, nodes = read_bold_phrases(steps), iter(re.findall(r"`(.+?)`", steps))
     page = open_demos(visit, "tour").page
     sentence = page.locator("#status-sentence")
     click_control(page, next(phrases))
-    expect(sentence).to_contain_text(f"goes to {first_node}")
-    click_control(page, next(phrases))
-    expect(sentence).not_to_contain_text("goes to")
+    expect(sentence).to_contain_text(f"goes to {next(nodes)}")
+
+    type_number(page.get_by_role("columnheader", name=next(phrases)), "2")
+    expect(page.locator("draft-bar")).to_contain_text(f"{(winner := next(nodes))} would win")
+    save_picture(page, "weight")
+    click_in_bar(page, next(phrases))
+    expect(sentence).to_contain_text(f"goes to {winner}")
+    page.locator("#edits").get_by_role("switch").click()
+    expect(sentence).to_contain_text(f"goes to {next(nodes)}", timeout=30_000)
+
     for _ in range(3):
         click_words(page.get_by_role("link"), next(phrases), loads=True)
     click_words(page.locator("#content"), next(phrases))
@@ -124,72 +154,110 @@ def test_the_readme_leads_from_a_step_to_the_admin_and_to_another_node(visit, wr
     click_words(page.get_by_role("link"), next(phrases), loads=True)
     settle(page)
     click_control(page, next(phrases))
-    expect(sentence).to_contain_text(f"goes to {second_node}")
-    assert next(phrases, None) is None
-    click_control(page, "Step")
-    expect(sentence).to_contain_text("nodes that tie")
+    expect(sentence).to_contain_text(f"shop/mailer goes to {next(nodes)}")
+    assert [*phrases, *nodes] == []
 
 
-def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_kubernetes_1_16(
-    visit, writer, start_worker
-):
-    if PICTURES:
-        start_worker()
-        elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
-    page, phrases = open_demos(visit, "tour", "classic").page, read_bold_phrases(SCHEDULING)
+def test_the_tutorial_leads_from_the_scores_through_the_queues_to_an_experiment(visit, writer, start_worker, runner):
+    warm_up_worker(start_worker)
+    page, phrases = open_demos(visit, "tour").page, read_bold_phrases(SCHEDULING)
     click_control(page, step := next(phrases))
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
     save_picture(page, "board")
     page.locator("[data-node=node-a1] [data-plugin=NodeResourcesFit]").click()
     expect(page.locator("explain-card")).to_contain_text("NodeResourcesFit")
     page.keyboard.press("Escape")
-    page.get_by_role("columnheader", name=next(phrases)).get_by_role("textbox").click(click_count=3)
-    page.keyboard.type("2")
-    expect(page.locator("draft-bar")).to_contain_text(next(phrases))
-    click_words(page, next(phrases))
+    click_words(page.locator("node-rows"), next(phrases))
+    expect(page.locator("node-rows")).to_contain_text(next(phrases), use_inner_text=True)
 
     open_section(page, next(phrases))
     click_control(page, step, 3)
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
     click_control(page, step, 6)
     expect(page.locator("queue-diagram")).to_contain_text(next(phrases))
+    save_picture(page, "queue")
 
     open_section(page, next(phrases))
-    click_control(page, step, 6)
-    assert next(phrases) == "Hide answers"
-    hide_answers(page)
-    page.get_by_label("Guess node-c2").click()
-    click_control(page, step)
-    expect(page.locator("status-line")).to_contain_text(next(phrases))
-    hide_answers(page, on=False)
-
-    click_control(page, next(phrases))
-    expect(page.locator("#status-sentence")).to_contain_text("adds shop/payments")
-    click_words(page.get_by_role("main"), next(phrases))
-    click_words(page, next(phrases))
-    click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
-    expect(page.locator("#status-sentence")).to_contain_text(next(phrases), timeout=30_000)
+    start_run(page, next(phrases))
+    wait_for_end(page)
+    type_number(page.locator("[data-lane=backoff]", has_text=next(phrases)), "2")
+    expect(page.locator("draft-bar")).to_contain_text(next(phrases), timeout=30_000)
     save_picture(page, "edit")
-    click_control(page, step)
-    expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
-    click_words(page.locator("#edits"), next(phrases), loads=True)
-    page.locator("#status-toggle").click()
-    click_words(page, save_run := next(phrases), loads=True)
-    with page.expect_download():
-        click_words(page.get_by_role("main").get_by_role("button"), save_run)
-
-    choose_cluster(page, next(phrases))
-    press_and_wait(page, "s")
-    expect(page.get_by_role("main")).to_contain_text(next(phrases))
-    assert page.locator(".rows-about > .clip").evaluate("title => title.scrollWidth <= title.clientWidth")
-    save_picture(page, "map-reduce")
-    click_words(page, next(phrases))
-    expect(page.locator("#edit-1")).to_contain_text("win")
+    click_in_bar(page, next(phrases))
+    expect(page.locator("run-lanes")).to_contain_text(next(phrases), timeout=30_000)
+    page.locator("#edits").get_by_role("switch").click()
+    expect(page.locator("[data-lane=backoff]").get_by_role("textbox").last).to_have_value("10", timeout=30_000)
     assert next(phrases, None) is None
 
 
-def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, writer):
-    phrases = read_bold_phrases(DIAGNOSING)
+def test_the_tutorial_leads_from_a_reconcile_to_the_heatmap_and_to_another_split(visit, writer, runner):
+    phrases = read_bold_phrases(SPREADING)
+    page = open_demos(visit, "tour", "rollout").page
+    choose_cluster(page, next(phrases))
+    click_control(page, "Step")
+    expect(page.locator("node-rows")).to_contain_text(next(phrases))
+    save_picture(page, "reconcile")
+    start_run(page, next(phrases))
+    wait_for_end(page)
+
+    click_words(page.locator("board-inspector"), next(phrases))
+    heatmap = page.locator("node-rows .placement-heatmap")
+    expect(heatmap).to_contain_text(next(phrases))
+    save_picture(page, "placement")
+    click_words(heatmap.get_by_role("slider"), column := next(phrases))
+    expect(heatmap).to_contain_text(f"for pod {column}")
+    expect(heatmap.locator(".placement-plugin").first).to_have_text(next(phrases), ignore_case=True)
+    expect(heatmap.locator("[data-row=a-1] .placement-points").first).to_have_attribute("data-tone", "largest")
+    expect(heatmap.get_by_text(next(phrases), exact=True)).to_have_count(4)
+
+    page.get_by_label(f"Maximum of {next(phrases)}").click(click_count=3)
+    page.keyboard.type("1")
+    expect(page.locator("draft-bar")).to_contain_text(next(phrases), timeout=30_000)
+    click_in_bar(page, next(phrases))
+    start_run(page, next(phrases))
+    wait_for_end(page)
+    expect(page.locator("node-rows")).to_contain_text(next(phrases), use_inner_text=True)
+    assert next(phrases, None) is None
+
+
+def test_a_guessed_preemption_is_spared_by_a_node_that_is_added_in_the_past(visit, writer):
+    page = open_demos(visit, "tour").page
+    sentence = page.locator("#status-sentence")
+    press_and_wait(page, *"s" * 16)
+    hide_answers(page)
+    page.get_by_label("Guess node-c2").click()
+    click_control(page, "Step")
+    expect(page.locator("status-line")).to_contain_text("preempts shop/preview on node-c2")
+    hide_answers(page, on=False)
+
+    click_control(page, "Back")
+    expect(sentence).to_contain_text("adds shop/payments")
+    click_words(page.get_by_role("main"), "Add")
+    click_words(page, "Add a node")
+    click_and_load(page.get_by_role("button", name="Save", exact=True))
+    expect(sentence).to_contain_text("Added node-1. shop/preview would no longer be preempted", timeout=30_000)
+    click_control(page, "Step")
+    expect(sentence).to_contain_text("shop/payments goes to node-1")
+    click_words(page.locator("#edits"), "Undo", loads=True)
+    page.locator("#status-toggle").click()
+    click_words(page, "Save run", loads=True)
+    with page.expect_download():
+        click_words(page.get_by_role("main").get_by_role("button"), "Save run")
+
+
+def test_another_node_may_win_a_tie_of_kubernetes_1_16(visit, writer, start_worker):
+    warm_up_worker(start_worker)
+    page = open_demos(visit, "classic").page
+    press_and_wait(page, "s")
+    expect(page.get_by_role("main")).to_contain_text("Kubernetes 1.34 would choose node-b3")
+    assert page.locator(".rows-about > .clip").evaluate("title => title.scrollWidth <= title.clientWidth")
+    save_picture(page, "map-reduce")
+    click_words(page, "Let it win")
+    expect(page.locator("#edit-1")).to_contain_text("win")
+
+
+def test_the_guide_leads_from_a_pending_pod_to_a_fix(visit, writer):
+    phrases = read_bold_phrases(read_section(GUIDE, "Try a fix"))
     page = open_demos(visit, next(phrases)).page
 
     open_section(page, next(phrases))
@@ -215,47 +283,26 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     save_picture(page, "result")
     click_words(line, next(phrases))
     expect(page.locator("#status")).not_to_contain_text("would go to")
-
-    open_section(page, next(phrases))
-    click_words(page.get_by_role("link"), next(phrases), loads=True)
-    with page.expect_file_chooser() as chooser:
-        click_words(page, next(phrases))
-    chooser.value.set_files(DOCS / "examples" / "search.yaml")
-    click_words(page, next(phrases))
-    expect(page.locator("h1")).to_contain_text(next(phrases), timeout=30_000)
     assert next(phrases, None) is None
 
 
-def test_the_tutorial_shows_a_reconcile_and_then_why_the_pods_are_on_their_nodes(visit, writer, runner):
-    cluster, heading, run, workload, headline, column, plugin, rejection = read_bold_phrases(SPREADING)
-    readme = README.partition("### See why")[2].partition("##")[0]
-    assert re.findall(r"(?:`|\*\*)(.+?)(?:`|\*\*)", readme) == [cluster, run, workload]
-    page = open_demos(visit, cluster).page
-    click_control(page, "Step")
-    expect(page.locator("node-rows")).to_contain_text(heading)
-    save_picture(page, "reconcile")
-    start_run(page, run)
-    wait_for_end(page)
-
-    click_words(page.locator("board-inspector"), workload)
-    heatmap = page.locator("node-rows .placement-heatmap")
-    expect(heatmap).to_contain_text(headline)
-    save_picture(page, "placement")
-    click_words(heatmap.get_by_role("slider"), column)
-    expect(heatmap).to_contain_text(f"for pod {column}")
-    expect(heatmap.locator(".placement-plugin").first).to_have_text(plugin, ignore_case=True)
-    expect(heatmap.locator("[data-row=a-1] .placement-points").first).to_have_attribute("data-tone", "largest")
-    expect(heatmap.get_by_text(rejection, exact=True)).to_have_count(4)
+def test_a_release_is_uploaded_and_checked(visit, writer):
+    page = open_demos(visit, "autoscaled").page
+    open_section(page, "What-if")
+    click_words(page.get_by_role("link"), "Release", loads=True)
+    with page.expect_file_chooser() as chooser:
+        click_words(page, "Files")
+    chooser.value.set_files(DOCS / "examples" / "search.yaml")
+    click_words(page, "Run simulation")
+    expect(page.locator("h1")).to_contain_text("if Karpenter adds 1 node", timeout=30_000)
 
 
 def wait_for_forecast(page):
     expect(page.locator(FORECAST)).to_be_visible(timeout=120_000)
 
 
-def test_the_tutorial_and_the_readme_end_with_the_outage_of_a_zone(visit, writer, runner):
-    cluster, zone, lose, forecast, workload, run = read_bold_phrases(OUTAGE)
-    readme = README.partition("### Try an outage")[2].partition("##")[0]
-    assert re.findall(r"(?:`|\*\*)(.+?)(?:`|\*\*)", readme) == [cluster, zone, lose, run]
+def test_the_guide_leads_through_the_outage_of_a_zone(visit, writer, runner):
+    cluster, zone, lose, forecast, workload, run = read_bold_phrases(read_section(GUIDE, "Lose a zone"))
     elsewhere(create_production)
     page = visit().log_in().open(f"/c/{cluster}/")
     page.set_viewport_size(WINDOW)
@@ -299,10 +346,6 @@ def test_the_pages_of_the_guides_are_drawn(visit, writer):
         "pool": "autoscaled/pools/batch",
     }.items():
         save_picture(visitor.open(f"/c/{path}/"), name)
-    page = visitor.open("/c/demo/queue/")
-    press_and_wait(page, *"s" * 6)
-    expect(page.locator("h1")).to_contain_text("11 active")
-    save_picture(page, "queue")
 
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the picture of the terms")
@@ -343,12 +386,9 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
 
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
-def test_the_animation_shows_a_step_a_reconcile_a_placement_heatmap_and_the_run_of_an_outage(
-    visit, writer, start_worker, runner
-):
+def test_the_animation_shows_a_step_a_number_a_switch_a_reconcile_and_an_outage(visit, writer, start_worker, runner):
     elsewhere(create_production)
-    start_worker()
-    elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
+    warm_up_worker(start_worker)
     visitor = open_demos(visit, "tour", "rollout")
     page, animation = visitor.page, Animation()
 
@@ -380,12 +420,22 @@ def test_the_animation_shows_a_step_a_reconcile_a_placement_heatmap_and_the_run_
 
     hold(2_000)
     page.get_by_role("switch", name="By phase").check()
-    with animation.record(page):
+    with animation.record(page, hold_ms=2_000):
         page.wait_for_timeout(700)
         play(len(MAIN_PHASES), 600)
         expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
         page.wait_for_timeout(800)
     page.get_by_role("switch", name="By phase").uncheck()
+    point_and_click(weight := page.get_by_role("columnheader", name="Resource fit").get_by_role("textbox"))
+    weight.fill("2")
+    expect(page.locator("run-lanes")).to_contain_text("without")
+    hold(3_000)
+    point_and_click(page.locator("draft-bar").get_by_role("button", name="Try"))
+    expect(page.locator("#status-sentence")).to_contain_text("goes to node-b1")
+    hold(1_500)
+    point_and_click(page.locator("#edits").get_by_role("switch"))
+    expect(page.locator("#status-sentence")).to_contain_text("goes to node-a1")
+    hold(2_500)
     settle(visitor.open("/c/rollout/"))
     point_and_click(find_control(page, "Step"))
     expect(page.locator("node-rows")).to_contain_text("splits 8 replicas")
