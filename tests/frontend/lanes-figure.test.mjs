@@ -25,6 +25,11 @@ test('edits that would cover each other share a mark', () => {
   assert.deepEqual(gatherFlags(flags, SPAN, 500).map(({ numbers }) => numbers), [[1, 2], [3]]);
 });
 
+test('a shared mark is off only if the edit that it names is', () => {
+  const [shared] = gatherFlags([{ at: 0, number: 1, is_off: true }, { at: 0, number: 2, label: 'on' }], SPAN, 500);
+  assert.deepEqual([shared.label, shared.is_off], ['on', undefined]);
+});
+
 test('a zoom stays within the run', () => {
   assert.deepEqual(centerSpan(0, 100 * SECOND, SPAN), [0, 100 * SECOND]);
   assert.equal(centerSpan(0, Infinity, SPAN), null);

@@ -87,7 +87,7 @@ export function gatherFlags(flags, [start, end], width) {
     const last = gathered.at(-1);
     const isCovered = last?.number && (flag.at - last.at) * width / (end - start) < NUMBER_PX;
     if (!isCovered) gathered.push({ ...flag, numbers: flag.number ? [flag.number] : [] });
-    else if (flag.number) Object.assign(last, flag, { at: last.at, numbers: [...last.numbers, flag.number] });
+    else if (flag.number) gathered.splice(-1, 1, { ...flag, at: last.at, numbers: [...last.numbers, flag.number] });
   }
   return gathered;
 }
