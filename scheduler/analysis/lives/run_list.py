@@ -35,7 +35,7 @@ _TOLD_BY_EDIT = frozenset({Kind.DELETED, Kind.NODE_ADDED, Kind.NODE_DELETED, Kin
 class _Grouping(IntEnum):
     """What the facts of an entry have in common, besides their kind."""
 
-    PAUSE_AND_WORKLOAD = auto()  # no notable pause lies between them
+    PAUSE_AND_WORKLOAD = auto()  # no notable pause lies between them, and no split of their workload
     WORKLOAD = auto()  # pods that come and go in turns share an entry, whatever their kind
     NOTHING = auto()
 
@@ -116,6 +116,7 @@ class _Folder:
     def _begin(self, grouping: _Grouping) -> None:
         self.entries: list[RunListEntry] = []
         self._grouping, self._pauses = grouping, 0
+        self._splits: dict[ObjectKey, str] = {}  # the variant of a UnitedDeployment's last split
         self._open: dict[tuple[object, ...], int] = {}  # the place of the last entry of each sort
         self._last: dict[ObjectKey, tuple[Way, int]] = {}  # the way and the place of an owner's last entry with a move
         self._floors: dict[ObjectKey, int] = {}  # the place of its last entry of another way
@@ -149,6 +150,8 @@ class _Folder:
         """Put a fact into an entry. Return False if the chapter has to be folded again."""
         if self._grouping is _Grouping.PAUSE_AND_WORKLOAD and pause_us >= NOTABLE_PAUSE_US:
             self._pauses += 1
+        if self._grouping is _Grouping.PAUSE_AND_WORKLOAD and fact.kind is Kind.SPLIT:
+            self._splits[fact.owner] = fact.variant
         way, owners = read_move(fact) or (None, ())
         key, turns = self._choose_sort(fact, owners)
         way = Way.BOTH if turns else way
@@ -175,7 +178,7 @@ class _Folder:
             return ("turns", owners[0]), Turns()
         if is_merged or (fact.kind in _DEPARTURES and fact.owner[0] == "Pod"):
             return (self._pauses, fact.kind), None
-        return (self._pauses, fact.kind, fact.owner, fact.variant), None
+        return (self._pauses, fact.kind, fact.owner, fact.variant, self._splits.get(fact.owner)), None
 
     def _put(self, fact: Fact, pause_us: int, place: int | None, turns: Turns | None) -> int:
         """Add a fact to the entry at this place, or else to a new one, and return its place."""

@@ -97,6 +97,13 @@ def test_a_full_subset_passes_a_replica_on_and_both_rows_say_why(browser, topolo
     assert [part.partition("\n")[0] for part in page.split('<p class="ud-why">')[1:]] == reasons
 
 
+def test_pods_that_follow_a_split_are_listed_after_it_even_without_a_pause(browser):
+    soon = {"scheduleStrategy": {"type": "Adaptive", "adaptive": {"rescheduleCriticalSeconds": 10}}}
+    play(build_united(3, cpu="2500m", topology=soon))
+    entries = read_entries(fetch_history(browser))
+    assert (entries[1], entries[-1]) == ("ud ×2 → 2 nodes", "ud → b1")
+
+
 def test_a_subset_whose_partition_keeps_old_pods_becomes_unschedulable_for_that(browser, admin_client):
     play(build_united(2, kind="cloneSet", topology=RESERVING))
     assert try_texts(admin_client, {"image": "app:2", "partition.a": "2"})["ok"]
