@@ -96,7 +96,7 @@ class _Matcher:
             return self._match_topology(field.get_term(entry) if isinstance(field, PodAffinityRows) else entry)
         is_subset = not isinstance(field, NodeAffinityRows)
         given = msgspec.convert(entry.get("nodeSelectorTerm" if is_subset else "preference") or {}, NodeSelectorTerm)
-        term = labels.node_term(given)
+        term = labels.node_term(NodeSelectorTerm(given.match_expressions) if is_subset else given)  # as OpenKruise does
         if term.error:
             raise Invalid(term.error)
         is_void = not (is_subset or given.match_expressions or given.match_fields)

@@ -244,10 +244,11 @@ def _read_requests(pods: list[Pod], *, is_bare: bool) -> Rule:
 
 def _read_subsets(united: uniteddeployment.UnitedDeployment) -> Iterator[Rule]:
     for subset in united.subsets:
-        term = read_field(subset.node_selector_term, NodeSelectorTerm, NodeSelectorTerm())
+        stated = read_field(subset.node_selector_term, NodeSelectorTerm, NodeSelectorTerm())
+        term = NodeSelectorTerm(stated.match_expressions)  # OpenKruise ignores matchFields
         rule = read_node_terms(SUBSET, [term])
         tolerated = read_tolerations(read_field(subset.tolerations, list[Toleration], []))
-        parts = [rule.text] if term.match_expressions or term.match_fields else []
+        parts = [rule.text] if term.match_expressions else []
         parts += [f"{one.label} {one.text}" for one in tolerated]
         yield rule._replace(text=f"{subset.name} ({', '.join(parts)})" if parts else subset.name)
 

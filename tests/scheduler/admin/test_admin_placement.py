@@ -14,6 +14,7 @@ from scheduler.admin.form_fields.selector_text import (
 )
 from scheduler.models import Cluster, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.services.accounts.roles import create_roles
+from tests.diagnosis.subset_cases import build_united
 from tests.engine.workload_world import a_workload
 from tests.scheduler.admin.admin_page import PLACEMENT, PREFERRED, REQUIRED, ZONE, errors, fields_of, opened, page
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -153,6 +154,16 @@ def test_an_incomplete_form_says_what_its_labels_match(admin_client):
     assert hints["summaries"]["Topology spread"] == "by zone and rack"
     assert ["pool", "2 nodes + 1 cordoned", [["web", "2 nodes + 1 cordoned"]]] in hints["suggestions"]["node"]
     assert "No pod can run" in admin_client.post(page(Node, "add"), fields).json()["matches"]["allocatable"][0]["text"]
+
+
+def test_a_subset_is_not_said_to_follow_the_fields_that_openkruise_ignores(admin_client):
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["one"]}]}
+    united = build_united(a={"nodeSelectorTerm": term})
+    a_cluster(nodes=0, pods=0, bound=0, more=[a_node("one"), a_node("other"), united])
+    stored = UnitedDeployment.objects.get()
+    url = page(UnitedDeployment, "change", stored.pk)
+    hints = admin_client.post(url, opened(admin_client, url) | {"_hints": "all"}).json()
+    assert hints["matches"]["subsets"][0]["text"] == "Matches 2 nodes"
 
 
 def test_the_preview_simulates_and_writes_nothing(admin_client, monkeypatch):
