@@ -6,7 +6,6 @@ from typing import NamedTuple
 from django.urls import reverse
 
 from scheduler.models import Cluster
-from scheduler.selectors.problems import peek_problem_count
 
 
 class Page(NamedTuple):
@@ -20,7 +19,6 @@ class Page(NamedTuple):
 class Link(NamedTuple):
     page: Page
     url: str
-    badge: int | None = None
 
 
 @dataclass(frozen=True)
@@ -67,11 +65,10 @@ STEPPING_PAGES = frozenset({"board", "queue", "cycles", "uniteddeployments"})
 def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, may_import: bool) -> Navigation:
     def link(page: Page) -> Link:
         assert cluster is not None
-        badge = peek_problem_count(cluster) if page.name == "problems" else None
         query = {"at": at} if at else {}
         if page.name == "uniteddeployments" and current != page.name:  # from its own pages, it leads to the list
             query["lone"] = 1
-        return Link(page, reverse(page.name, args=(cluster.name,), query=query), badge)
+        return Link(page, reverse(page.name, args=(cluster.name,), query=query))
 
     imports = [Link(Page("import", "Import", "import"), reverse("import"))] * may_import
     learn = Link(Page("learn", "Learn", "learn"), reverse("learn"))

@@ -5,7 +5,6 @@ import { sendRequest } from './http.js';
 import { follow, IN_BACKGROUND, isPlaying, swap } from './swap.js';
 
 const CONTENT = 'main > .doc';
-const BADGE_LINKS = 'a[data-label=Problems]';
 const LEAVING_MS = 3000; // a sent form leads to another page, which a refresh of this one would only delay
 const FAILED = 'This page could not be updated, and shows another moment. Reload it.';
 
@@ -70,7 +69,6 @@ export function showPage(page) {
   shownAt = page.documentElement.dataset.at;
   serverContent?.patch(/** @type {Element} */ (page.querySelector(CONTENT)));
   const parts = swap(page);
-  showBadge(page.querySelector('.page-badge'));
   document.dispatchEvent(new Event('swapped'));
   if (focused instanceof HTMLElement && focused !== document.body && document.activeElement === document.body) {
     (focused.isConnected ? focused : document.getElementById('page'))?.focus({ preventScroll: true });
@@ -85,14 +83,6 @@ function expireParts() {
   for (const part of document.querySelectorAll('main [data-keep]')) part.removeAttribute('data-keep');
 }
 
-/** @param {Element | null} badge the number of problems */
-function showBadge(badge) {
-  for (const link of document.querySelectorAll(BADGE_LINKS)) {
-    link.querySelector('.page-badge')?.remove();
-    if (badge) link.append(badge.cloneNode(true));
-  }
-}
-
 /** Return whether fetching the page again brings all of it up to date. */
 export const canRefresh = () => content !== null && !('posted' in dataset) && !content.hasAttribute('data-scripted');
 
@@ -103,10 +93,7 @@ export async function refreshPage() {
 
 /** @param {import('./store.js').Store} store @param {boolean} isScripted whether the page draws itself from the store */
 export function startPageRefresh(store, isScripted) {
-  if (isScripted || !content || !canRefresh()) {
-    follow(store, () => showBadge(null));
-    return;
-  }
+  if (isScripted || !content || !canRefresh()) return;
   let leaving = Promise.resolve();
   addEventListener('submit', (event) => {
     if (!event.defaultPrevented) leaving = new Promise((resolve) => setTimeout(resolve, LEAVING_MS));

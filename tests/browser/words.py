@@ -19,9 +19,9 @@ _LOCATE_WORDS = """(element) => {
 def click_words(part: Page | Locator, words: str, *, loads: bool = False) -> None:
     """Click the first visible occurrence of the words with the mouse. It fails if anything covers them.
 
-    A badge's number may follow them. With `loads`, wait for the next page's scripts.
+    With `loads`, wait for the next page's scripts.
     """
-    element = part.get_by_text(re.compile(rf"^\s*{re.escape(words)}(\s+\d+)?\s*$")).filter(visible=True).first
+    element = part.get_by_text(re.compile(rf"^\s*{re.escape(words)}\s*$")).filter(visible=True).first
     while (position := element.evaluate(_LOCATE_WORDS)) is None:
         continue  # a redraw has replaced the element since it was found
     with element.page.expect_navigation() if loads else nullcontext():

@@ -37,8 +37,8 @@ CLUSTER_PATHS = (
 POD_PATHS = (".csv", "/story.json", "/cycles/0/node-rows.json", "/?wait=1")
 NODE_PATHS = ("/", "/lately/")
 CYCLE_PATHS = (".json", "/scores.json")
-NOT_FROM_THE_LOG = re.compile(  # the browser asks for the badge and the forecast if a page lacks them
-    r'name="csrf[^>]*>|<nav.*?</nav>|<status-line.*?</status-line>|data-reads-forecast.*?</header>'
+NOT_FROM_THE_LOG = re.compile(  # the browser asks for the forecast if a page lacks it
+    r'name="csrf[^>]*>|<status-line.*?</status-line>|data-reads-forecast.*?</header>'
     r'|"(?:is_done|awaits_simulation|id)": [\w"]+(?=[^\n]*</script>)',
     re.DOTALL,
 )

@@ -92,7 +92,6 @@ def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     }
     for counter, numbers in (("nodes", [1, 3]), ("pending", [2, 4]), ("down", [])):
         assert [row.number for row in browser.get(f"/c/autoscaled/problems/?show={counter}").context["rows"]] == numbers
-    assert '<span class="page-badge" data-answer>3</span>' in browser.get("/c/autoscaled/nodes/").text
     assert '<dt>problems</dt><dd class="mono no">3</dd>' in browser.get("/").text
 
 
