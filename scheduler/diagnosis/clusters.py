@@ -167,7 +167,7 @@ def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:
     if group and not symptom.cause.variant:  # the specs of subsets differ, even if they share a cause
         group = symptom.cause.title, symptom.cause.obstacle or _identify_spec(pod)
     summary = evidence.workloads.get(problem.workload)
-    reports = (*list_owner_reports(evidence, pod), *(list_held_rollouts(summary) if summary else ()))
+    reports = (*list_owner_reports(evidence, pod), *(list_held_rollouts(evidence, summary) if summary else ()))
     reports += tuple(list_disruption_reports(evidence, problem.workload))
     consequence = "" if symptom.cause.has(Trait.OLD_TEMPLATE) else describe_rollout_wait(evidence, pod)
     is_minor = not pod.node_name and (symptom.subject[0] == "Pod" or (pod.spec.priority or 0) < 0)

@@ -2,7 +2,6 @@
 
 from dataclasses import dataclass
 from functools import partial
-from itertools import starmap
 
 from msgspec.structs import replace
 
@@ -33,6 +32,7 @@ from scheduler.engine.simulation.driver import is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import find_pod_owners, get_families
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import Work
 
 
@@ -112,7 +112,7 @@ def list_unfinished_workloads(state: Simulation, resumption: Resume) -> list[Wor
         summary
         for key, summary in summarize_workloads(state).items()
         if summary.members
-        if key in owners or (summary.has_status and is_real_workload(summary) and _is_unfinished(summary))
+        if key in owners or (summary.has_status and is_real_workload(summary) and _is_unfinished(state, summary))
         if not (summary.omitted or summary.is_too_large) and families[key].recall(is_controllable)
     ]
     stuck = find_stuck_workloads(state) if unfinished else ()
@@ -123,14 +123,15 @@ def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[Objec
     """Return whether its pods come and go, or it is incomplete or rolling out, and has just changed."""
     if summary.key in owners or is_job_backing_off(summary):
         return True
-    return _is_unfinished(summary) and any(map(is_from_cluster, summary.pods)) and has_just_changed(evidence, summary)
+    is_unfinished = _is_unfinished(evidence.state, summary)
+    return is_unfinished and any(map(is_from_cluster, summary.pods)) and has_just_changed(evidence, summary)
 
 
-def _is_unfinished(summary: WorkloadSummary) -> bool:
+def _is_unfinished(state: SimulationState, summary: WorkloadSummary) -> bool:
     """Return whether the workload lacks ready pods, has too many pods, or is rolling out."""
     workloads = ((key, member) for key, member in summary.members.items() if isinstance(member, Workload))
     has_wrong_count = summary.health is not Health.WHOLE or len(summary.pods) > summary.desired
-    return has_wrong_count or any(starmap(count_outdated, workloads))
+    return has_wrong_count or any(count_outdated(state, *workload) for workload in workloads)
 
 
 def _acts_like_real_controller(evidence: Evidence, summary: WorkloadSummary) -> bool:

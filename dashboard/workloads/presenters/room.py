@@ -62,4 +62,4 @@ def _is_outdated(state: Simulation, key: ObjectKey, label: str) -> bool:
     if revision is not None and not revision.is_imported:
         return not is_same_template(key[0], revision.template, spec_of(owner).get("template"))
     is_edited = (owner.metadata.generation or 1) > (read_status_count(status_of(owner), "observedGeneration") or 1)
-    return is_edited or count_outdated(key, owner) > 0
+    return is_edited or count_outdated(state, key, owner) > 0

@@ -693,7 +693,7 @@ def has_current_template(key: ObjectKey, workload: Workload, pod: Pod) -> bool:
     status = status_of(workload)
     if key[0] == "DaemonSet":
         updated, desired = (read_status_count(status, f"{name}NumberScheduled") for name in ("updated", "desired"))
-        return updated >= desired
+        return updated >= desired or not status.keys() & {"updatedNumberScheduled", "observedGeneration"}
     revision = str(status.get("updateRevision") or "")
     return not revision or revision.endswith(pod.labels.get(REVISION_HASH, revision))
 

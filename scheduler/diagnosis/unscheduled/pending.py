@@ -28,6 +28,7 @@ from scheduler.diagnosis.workloads.custom_resources import QUEUE_LABEL, trace_ho
 from scheduler.diagnosis.workloads.rollouts import count_outdated, trace_stale_pod
 from scheduler.engine.admission.new_pods import LIMIT_RANGER
 from scheduler.engine.cluster.pod_groups import get_group
+from scheduler.engine.controllers.pod_revisions import is_up_to_date
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
@@ -203,7 +204,9 @@ def _trace_template(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> 
         return
     if stale:
         yield stale
-    elif not key[0].endswith(("StatefulSet", "DaemonSet")) or not count_outdated(key, workload):
+    elif is_up_to_date(state.cluster.objects, key, workload, pod) is False:
+        return  # the difference need not come from admission
+    elif not key[0].endswith(("StatefulSet", "DaemonSet")) or not count_outdated(state, key, workload):
         yield _trace_mutation(evidence, pod, plain, differences, conflict)
 
 

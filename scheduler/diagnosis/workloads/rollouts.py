@@ -12,6 +12,7 @@ from scheduler.analysis.causes.reported import ReportedReason
 from scheduler.analysis.causes.root_causes import Link, Prognosis, Remedy, RootCause, format_key
 from scheduler.analysis.room.blockers import find_absent_kinds
 from scheduler.analysis.room.moves import MAX_MOVED_PODS, Moves, build_next_pod
+from scheduler.analysis.workloads.old_pods import count_old_pods
 from scheduler.analysis.workloads.subsets import describe_partitions, split_by_subset
 from scheduler.analysis.workloads.summaries import WorkloadSummary, find_top_owner, summarize_workload
 from scheduler.diagnosis.components import advise_on_component
@@ -79,7 +80,7 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
     if not (current and own) or own == current or not ordinal.isdecimal():
         return None
     rollout = read_rollout(key[0], spec_of(workload))
-    if rollout.keeps_revision(int(ordinal), count_outdated(key, workload)):
+    if rollout.keeps_revision(int(ordinal), count_outdated(evidence.state, key, workload)):
         return None
     siblings = evidence.workloads[find_top_owner(evidence.state, key)].pods
     if any(other.labels.get(REVISION_HASH) == current and not is_ready(evidence.state, other) for other in siblings):
@@ -189,23 +190,20 @@ def _has_working_template(evidence: Evidence, summary: WorkloadSummary, pod: Pod
     return any(controller_of(other) == subset.key and other.labels.get(REVISION_HASH) != own for other in ready)
 
 
-def count_outdated(key: ObjectKey, workload: Workload) -> int:
-    """Return how many pods have an old revision, according to the workload's status."""
+def count_outdated(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
+    """Return how many pods have an old revision, if the workload's controller has reported a rollout."""
     status = workload.status or {}
-    if key[0] == "DaemonSet":
-        total, updated = "currentNumberScheduled", "updatedNumberScheduled"
-    elif key[0] == "Deployment" or status.get("updateRevision") not in (None, status.get("currentRevision")):
-        total, updated = "replicas", "updatedReplicas"
-    else:
-        return 0
-    is_reported = "observedGeneration" in status
-    return max(read_status_count(status, total) - read_status_count(status, updated), 0) if is_reported else 0
+    has_two_revisions = status.get("updateRevision") not in (None, status.get("currentRevision"))
+    may_roll_out = key[0] in ("DaemonSet", "Deployment") or has_two_revisions
+    return count_old_pods(state, key, workload) if may_roll_out and "observedGeneration" in status else 0
 
 
-def list_held_rollouts(summary: WorkloadSummary) -> Iterator[ReportedReason]:
+def list_held_rollouts(evidence: Evidence, summary: WorkloadSummary) -> Iterator[ReportedReason]:
     """Yield a report if a DaemonSet or StatefulSet that has unready pods is in a rollout, which those hold up."""
     for key, workload in summary.members.items():
-        if key[0] != "Deployment" and isinstance(workload, Workload) and (outdated := count_outdated(key, workload)):
+        if key[0] == "Deployment" or not isinstance(workload, Workload):
+            continue
+        if outdated := count_outdated(evidence.state, key, workload):
             message = f"{count(outdated, 'pod')} not updated. Pods that are not ready count against maxUnavailable."
             yield ReportedReason(f"status of {key[0]} {key[2]}", "Rollout unfinished", message)
 
@@ -214,7 +212,7 @@ def trace_revision(
     evidence: Evidence, summary: WorkloadSummary, key: ObjectKey, workload: Workload
 ) -> RootCause | None:
     """Return why a workload whose pods are all healthy still has old ones, or None if it has none."""
-    if not (outdated := count_outdated(key, workload)):
+    if not (outdated := count_outdated(evidence.state, key, workload)):
         return None
     subject, rollout = format_key(key), read_rollout(key[0], spec_of(workload))
     link = Link(f"{subject} has {count(outdated, 'pod')} of an old revision.", subject=key)
@@ -339,7 +337,7 @@ def describe_rollout_wait(evidence: Evidence, pod: Pod) -> str:
     if rollout.is_on_delete or rollout.is_paused or max_unavailable not in (None, 1):
         return ""
     is_outdated = pod.labels.get(REVISION_HASH) != status_of(workload).get("updateRevision")
-    has_more = count_outdated(key, workload) - is_outdated > rollout.kept
+    has_more = count_outdated(evidence.state, key, workload) - is_outdated > rollout.kept
     return f"The rollout of `{key[2]}` waits for `{pod.name}`." if has_more else ""
 
 

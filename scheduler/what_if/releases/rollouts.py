@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from scheduler.analysis.caveats.records import Caveat, format_title
 from scheduler.analysis.room.blockers import trace_rollout
 from scheduler.analysis.room.rescaling import find_rescalings
+from scheduler.analysis.workloads.old_pods import count_old_pods
 from scheduler.analysis.workloads.reconcile_errors import find_reconcile_error
 from scheduler.analysis.workloads.subsets import describe_partitions, list_abandoned_claims
 from scheduler.analysis.workloads.summaries import (
@@ -13,7 +14,6 @@ from scheduler.analysis.workloads.summaries import (
 from scheduler.analysis.workloads.workload_changes import list_waiting
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.image_pulls import awaits_image
-from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import capitalize, list_some, strip_markup
 from scheduler.engine.objects import (
     ObjectKey,
@@ -53,7 +53,7 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
                 continue
             if held := _explain_hold(member, workload, is_new=is_new, names_partition=not partitions):
                 yield Caveat.assumption("held-rollout", held, subject=member)
-            if not list_waiting(summary) and _count_outdated(member, workload) > 0:
+            if not list_waiting(summary) and _count_outdated(state, member, workload) > 0:
                 cause, obstacle = describe_shortfall(state, key, summary), find_creation_obstacle(state, key, summary)
                 cause = next(filter(None, (assessment.run.explain_attaching(pod) for pod in summary.pods)), cause)
                 if caveat := judge_obstacle(state, obstacle) or judge_new_webhook(assessment.run, obstacle):
@@ -105,12 +105,9 @@ def _explain_hold(key: ObjectKey, workload: Workload, *, is_new: bool, names_par
     return ""
 
 
-def _count_outdated(key: ObjectKey, workload: Workload) -> int:
+def _count_outdated(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
     """Return how many pods the rollout has yet to replace."""
-    status = status_of(workload)
     rollout = read_rollout(key[0], spec_of(workload))
     if rollout.is_on_delete or rollout.is_paused:
         return 0
-    if key[0] == "DaemonSet":
-        return read_status_count(status, "currentNumberScheduled") - read_status_count(status, "updatedNumberScheduled")
-    return read_status_count(status, "replicas") - rollout.kept - read_status_count(status, "updatedReplicas")
+    return count_old_pods(state, key, workload) - rollout.kept

@@ -709,7 +709,8 @@ def _explain_missing_pods(state: Simulation, key: ObjectKey, replicas: WorkloadS
         return explain_obstacle(obstacle)
     if unready := [pod.key for pod in replicas.pods if not is_ready(state, pod)]:
         return Failure.quote("Not ready", list_some(unready))
-    return Failure(f"{count(max(replicas.needed - replicas.scheduled, 0), 'pod')} not created.")
+    lacking = replicas.needed - replicas.scheduled
+    return Failure(f"{count(lacking, 'pod')} not created." if lacking > 0 else "")
 
 
 def explain_obstacle(obstacle: Obstacle) -> Failure:
