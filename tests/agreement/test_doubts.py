@@ -14,7 +14,7 @@ from scheduler.reports.controls import word_for_page
 from tests.dashboard.board.edits.forecasting import forecast_last
 from tests.scheduler.commands import run, written
 from tests.what_if.asking import ask
-from tests.what_if.manifests import budget, deployment, node, pod, priority_class, running
+from tests.what_if.manifests import budget, deployment, node, pod, priority_class, running, workload
 
 SERVED = {"metadata": {"uid": "a15468b0-5872-4b9a-82df-bd56b452386d", "creationTimestamp": "2020-01-01T00:00:00Z"}}
 WEB = running(deployment("web", 1), "a")
@@ -105,3 +105,10 @@ def test_a_fix_says_what_it_gains_and_what_the_files_lack():
     fix = ask([*PARTIAL, budget("web", minAvailable=1)], "drain", nodes=("a",), fixes=True).fixes[0]
     assert (fix.works, fix.verdict) == (True, "unknown")
     assert fix.result == "The drain would finish. The files lack kinds that could stop it."
+
+
+@pytest.mark.parametrize(("replicas", "verdict"), [(1, "ok"), (2, "unknown")])
+def test_only_a_new_pod_needs_the_kinds_that_admit_pods(replicas, verdict):
+    *owners, waiting = running(workload("StatefulSet", "db", replicas, "3"), "")
+    objects = [merge_patch(node("a", cpu=1), SERVED), *owners, merge_patch(waiting, {"spec": {"nodeName": None}})]
+    assert ask(objects, "apply", [node("b", cpu=8)]).verdict == verdict

@@ -18,7 +18,8 @@ def judge_absent_kinds(state: SimulationState, result: Result, *, evicts: bool) 
     """Return the doubt about the result of a change to `state`, if any. `evicts` says that the change is a drain."""
     kinds = ["PodDisruptionBudget"] if evicts and result.moves else []
     if result.moves or any(row.after > row.before or _has_new_pods(row.status, row.after) for row in result.workloads):
-        kinds += _ADMITTING_KINDS
+        is_written = any(row.status in ("created", "updated") for row in result.workloads)
+        kinds += _ADMITTING_KINDS if is_written or result.moves or not result.needs_no_admission else ()
         kinds += ["CSINode"] if any(state.objects("PersistentVolumeClaim")) else []
     forbidden = [kind for kind in kinds if _was_forbidden(state, kind)]
     if not (absent := [kind for kind in kinds if kind in forbidden or may_lack_kind(state, kind)]):

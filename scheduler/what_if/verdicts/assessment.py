@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import compress
 
+from msgspec import UNSET
 from msgspec.json import encode
 from msgspec.structs import replace
 
@@ -49,7 +50,7 @@ from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.described import UNKNOWN_OWNER, has_unknown_owner
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_attachment, describe_conflict
@@ -234,6 +235,7 @@ class Assessment:
             nodes_removed=scaling.removed,
             pictures=Pictures(placements=list_placements(run.before, (self.counts[key] for key in self.required))),
         )
+        result.needs_no_admission = self._places_only_known_pods() or UNSET
         changed = list_changed_nodes(run.before, state)
         record_changed_nodes(result, run.before, state, changed, lost=self.lost, has_pods=self.baseline.records_pods)
         mark_daemon_nodes(result, (self.counts[key] for key in self.required))
@@ -246,6 +248,14 @@ class Assessment:
         repeat = self._may_depend_on_ties(result, placed)
         del snapshot
         return TaskResult(result, run.steps, repeat)
+
+    def _places_only_known_pods(self) -> bool:
+        """Return whether pods get nodes, and all of them were Pending in the input already."""
+        run, known = self.run, self.baseline.source.pods
+        placed = run.list_placed()
+        return bool(placed) and all(
+            pod.key in known and pod.key not in run.deleted and uid_of(known[pod.key]) == uid_of(pod) for pod in placed
+        )
 
     def _judge_gangs(self, rows: list[WorkloadResult]) -> None:
         state, earlier = self.run.after, self.baseline.partial_gangs
