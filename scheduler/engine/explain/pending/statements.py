@@ -13,6 +13,7 @@ from scheduler.engine.explain.pending.constraints import (
     NodeGroup,
     describe_constraint,
     describe_groups,
+    find_parties,
     group_nodes,
 )
 from scheduler.engine.explain.pending.failures import call_hook, diagnose_pre_filter
@@ -57,7 +58,7 @@ def state_cause(cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constrain
     found = _state_one(cycle, queries[0]) if len(queries) == 1 else _state_several(cycle, narrowing, queries)
     if narrowing.level is Distance.IN_USE:
         found = _name_collisions(cycle, found, deciding)
-    if other := _find_second_obstacle(narrowing):
+    if other := _find_second_obstacle(narrowing) or _find_second_collision(narrowing):
         found = _add_obstacle(cycle, found, CauseQuery(other, narrowing.rows, nodes))
     rows = narrowing.order[narrowing.rows[narrowing.order]]
     if narrowing.level is Distance.IN_USE and (spared := list_spared_pods(cycle, rows)):
@@ -117,7 +118,7 @@ def _find_second_obstacle(narrowing: Narrowing) -> Constraint | None:
     """Return another constraint that rejects all the remaining nodes, so that meeting the deciding one is not enough.
 
     If the deciding one would reject them without their pods, so must the other. Otherwise, it is another plugin's
-    or else another resource, because the rules of one plugin mirror each other.
+    or else another resource.
     """
     if narrowing.deciding[1:] or narrowing.level not in (Distance.IN_USE, Distance.TOO_SMALL, Distance.RESERVED):
         return None
@@ -130,8 +131,37 @@ def _find_second_obstacle(narrowing: Narrowing) -> Constraint | None:
     return next(iter(obstacles), None)
 
 
+def _find_second_collision(narrowing: Narrowing) -> Constraint | None:
+    """Return another rule of the deciding plugin by which other pods close all the remaining nodes.
+
+    Replicas have the same anti-affinity as the pod, which is no second rule.
+    """
+    blocker = narrowing.deciding[0].constraint
+    if narrowing.deciding[1:] or narrowing.level is not Distance.IN_USE or blocker.plugin not in _COLLISIONS:
+        return None
+    others = (item for item in narrowing.constraints if item.plugin == blocker.plugin and item.label != blocker.label)
+    return next((item for item in others if item.rows[narrowing.rows].all()), None)
+
+
+def _name_repelling_workload(cycle: Cycle, query: CauseQuery) -> str:
+    """Return the only workload whose anti-affinity the constraint is, or ""."""
+    if query.constraint.reason.code is not ReasonCode.EXISTING_ANTI_AFFINITY:
+        return ""
+    parties = find_parties(cycle, query.constraint, np.flatnonzero(query.rows), [])
+    if len(parties) != 1 or not parties[0].pods:
+        return ""
+    return (
+        "its other pods"
+        if parties[0].key == find_workload(cycle.snapshot, cycle.pod.pod)
+        else name_object(parties[0].key)
+    )
+
+
 def _add_obstacle(cycle: Cycle, statement: Statement, query: CauseQuery) -> Statement:
     other, is_named = query.constraint, query.nodes.lower() in statement.text.lower()
+    if holder := _name_repelling_workload(cycle, query):
+        nodes = query.inflect("that node", "them") if is_named else query.nodes
+        return replace(statement, text=f"{statement.text} Also, the anti-affinity of {holder} keeps it off {nodes}.")
     subject = query.inflect("that node", "they") if is_named else query.nodes
     figures = other.explain(cycle, query).figures if other.explain and other.reason.resource else ()
     text = f"{statement.text} Also, {subject} {describe_constraint(cycle, other, query.rows)}."
