@@ -349,7 +349,9 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
         return cause
     ties = (party for party in conflict.parties if party.role == "location" and party.key[0] == "PersistentVolume")
     links = (Link(tie.text, "simulated", tie.key) for tie in islice(ties, 1))
-    return cause.prepend(Link(conflict.text, "simulated", nodes=conflict.named), *links)
+    repeated = conflict.old_template if cause.has(Trait.OLD_TEMPLATE) else ""
+    text = conflict.text.removeprefix(repeated).lstrip()
+    return cause.prepend(Link(text, "simulated", nodes=conflict.named), *links)
 
 
 def _trace_conflict(evidence: Evidence, pod: Pod, conflict: Conflict) -> RootCause:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from msgspec import structs
@@ -18,6 +19,7 @@ from scheduler.analysis.workloads.summaries import WorkloadSummary, find_top_own
 from scheduler.diagnosis.components import advise_on_component
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.deployments import REVISION
+from scheduler.engine.controllers.pod_revisions import is_up_to_date
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.framework.fixes.change import Path, Put
@@ -75,15 +77,16 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
     workload = evidence.state.cluster.get(*key) if key and key[0].endswith("StatefulSet") else None
     if key is None or not isinstance(workload, Workload):
         return None
-    current, own = (workload.status or {}).get("updateRevision"), pod.labels.get(REVISION_HASH)
-    ordinal = pod.name.rpartition("-")[2]
-    if not (current and own) or own == current or not ordinal.isdecimal():
+    is_current = partial(is_up_to_date, evidence.state.cluster.objects, key, workload)
+    own, ordinal = pod.labels.get(REVISION_HASH), pod.name.rpartition("-")[2]
+    if is_current(pod) is not False or not ordinal.isdecimal():
         return None
     rollout = read_rollout(key[0], spec_of(workload))
     if rollout.keeps_revision(int(ordinal), count_outdated(evidence.state, key, workload)):
         return None
     siblings = evidence.workloads[find_top_owner(evidence.state, key)].pods
-    if any(other.labels.get(REVISION_HASH) == current and not is_ready(evidence.state, other) for other in siblings):
+    unready = (other for other in siblings if controller_of(other) == key and not is_ready(evidence.state, other))
+    if any(map(is_current, unready)):
         return None  # the current template fails too
     is_parallel = key[0] == "StatefulSet" and workload.spec.pod_management_policy == "Parallel"
     if is_parallel and not rollout.is_on_delete and evidence.state.settings.behavior.replaces_unready_stateful_pods:

@@ -1,6 +1,7 @@
 """Records the template that an imported workload ran until its first edit, if the input's revisions lack it.
 
-An update in place needs that template, and a rollback its revision's name.
+An update in place needs that template, and a rollback its revision's name. It also shows that pods are old before
+a controller has seen the edit.
 """
 
 from scheduler.engine.controllers.creation import spec_of, validate_and_add

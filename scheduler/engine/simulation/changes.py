@@ -119,7 +119,7 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
     else:
         objects.update(state, command)
         plan_autoscaler(state, key_of(kind, manifest))
-        if kind in (*IN_PLACE_KINDS, "UnitedDeployment") and old is not None:
+        if kind in (*IN_PLACE_KINDS, "StatefulSet", "UnitedDeployment") and old is not None:
             record_running_revision(state, identify(kind, old), old)
         if kind == "PodDisruptionBudget" and old is not None:
             sync_simulated_budgets(state, namespace_of(old))

@@ -14,6 +14,7 @@ from scheduler.engine.explain.pending.constraints import (
     find_parties,
 )
 from scheduler.engine.explain.pending.narrowing import Narrowing, narrow_nodes
+from scheduler.engine.explain.pending.old_templates import describe_old_template
 from scheduler.engine.explain.pending.omissions import STORAGE_KINDS, filter_without_claims, is_omitted_party
 from scheduler.engine.explain.pending.statements import (
     list_named_nodes,
@@ -60,7 +61,8 @@ class Conflict:
     alone is not enough. A PreFilter rejection has no `nodes`, `groups` or `nearest`.
 
     `omitted` is the object that the blocker needs, if the input lacks it although the cluster may have it. `rest` is
-    then the conflict that the pod has apart from its claims, if any.
+    then the conflict that the pod has apart from its claims, if any. `old_template` is the sentence with which `text`
+    begins if the pod is older than its workload's template.
     """
 
     constraints: tuple[Constraint, ...]
@@ -77,6 +79,7 @@ class Conflict:
     named: tuple[str, ...] = ()
     omitted: ObjectKey | None = None
     rest: Conflict | None = None
+    old_template: str = ""
 
     @property
     def deciding(self) -> tuple[Constraint, ...]:
@@ -146,7 +149,14 @@ def find_conflict(cycle: Cycle, lost: Collection[str] = (), *, subject: str = "I
 def word_conflict(cycle: Cycle, losses: Sequence[Collection[str]], *, subject: str = "It") -> list[Conflict | None]:
     """Return the result of `find_conflict` for each of these sets of lost nodes, at the cost of about one."""
     conflicts = zip(_explain_attempt(cycle, losses, subject), losses, strict=True)
-    return [_mention_omission(cycle, conflict, lost, subject) for conflict, lost in conflicts]
+    worded = (_mention_omission(cycle, conflict, lost, subject) for conflict, lost in conflicts)
+    return [conflict and _mention_old_template(cycle, conflict, subject) for conflict in worded]
+
+
+def _mention_old_template(cycle: Cycle, conflict: Conflict, subject: str) -> Conflict:
+    if conflict.omitted or not (sentence := describe_old_template(cycle.snapshot, cycle.pod.pod, subject)):
+        return conflict
+    return replace(conflict, text=join_sentences(sentence, conflict.text), old_template=sentence)
 
 
 def _mention_omission(cycle: Cycle, conflict: Conflict | None, lost: Collection[str], subject: str) -> Conflict | None:
