@@ -1,14 +1,14 @@
 """Keeps one record for each rule of a group of replicas: whom it selects, its domains, and whether it is met.
 
-Each part is computed when it is first read. Only `changed`, `outvote` and `held_pod` schedule pods.
+Each part is computed when it is first read. Only `changed`, `outvote`, `held_pod` and `rejection` schedule pods.
 """
 
 from abc import ABC, abstractmethod
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
-from typing import Literal, cast
+from typing import Literal, NamedTuple, cast
 
 import numpy as np
 
@@ -22,7 +22,8 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.selection import affinity_matches, find_tolerated_nodes, selector_matches
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid, PluginError, Refused
-from scheduler.engine.framework import BoolArray, Int64Array
+from scheduler.engine.explain.pending.narrowing import Narrowing, narrow_nodes
+from scheduler.engine.framework import BoolArray, Int64Array, ReasonCode, failures
 from scheduler.engine.framework.parties import PodGroup, group_pods, iter_pods
 from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import ObjectKey, Pod
@@ -53,6 +54,14 @@ type Limit = Literal["cluster", "label", "other-label", "selection", "taints"]
 select no others, or those are tainted or cordoned."""
 
 _MAX_SEARCHED_NODES = 50
+
+
+class Rejection(NamedTuple):
+    """The nodes that a rule closes to a Pending pod. It `is_deciding` if the pod's cause is about them."""
+
+    pod: Pod
+    rows: BoolArray
+    is_deciding: bool
 
 
 class Replicas:
@@ -100,6 +109,16 @@ class Replicas:
         )
 
     @cached_property
+    def narrowing(self) -> Narrowing | None:
+        """What rejects the `waiting` pod, or None unless every node does."""
+        if (pod := self.waiting) and has_matching_profile(self.state, pod):
+            with suppress(PluginError):
+                cycle = self.state.new_cycle(pod, all_nodes=True).run_filters()
+                if len(cycle.snapshot) and not (len(cycle.feasible) or cycle.pre_filter_status.is_rejected):
+                    return narrow_nodes(cycle)
+        return None
+
+    @cached_property
     def is_replay_exact(self) -> bool:
         """Whether the replay has every pod's cycle as it was, as far as the input can tell."""
         replay, cycle = self.replay, self.cycle
@@ -129,6 +148,10 @@ class RuleRecord[R: StatedRule](ABC):
     @abstractmethod
     def _rank_nodes(self, cycle: Cycle) -> Int64Array:
         """Return a number for each node. As a preference, the rule wants the lowest."""
+
+    @abstractmethod
+    def _find_rejected(self, constraints: Sequence[failures.Constraint]) -> BoolArray:
+        """Return a mask of the nodes that the rule rejects, given all that rejects a pod which has it."""
 
     @cached_property
     def flaw(self) -> Flaw:
@@ -173,6 +196,22 @@ class RuleRecord[R: StatedRule](ABC):
                 return pod if is_held_by(replicas.state, pod, replicas.placed, self.rule) else None
         return None
 
+    @cached_property
+    def rejection(self) -> Rejection | None:
+        """The nodes that the rule closes to a Pending replica which fits nowhere, whatever else closes them."""
+        replicas = self.replicas
+        if not (self.rule.is_required and (pod := replicas.waiting) and (narrowing := replicas.narrowing)):
+            return None
+        adapted, rows = replicas.state.adapt_pod(pod), self._find_rejected(narrowing.constraints)
+        if self.rule.remove_from(adapted) == adapted or not rows.any():
+            return None
+        deciding = rows & narrowing.rows
+        return Rejection(pod, deciding, True) if deciding.any() else Rejection(pod, rows, False)
+
+    def _join_rows(self, constraints: Iterable[failures.Constraint]) -> BoolArray:
+        none = np.zeros(len(self.replicas.cycle.snapshot), np.bool_)
+        return np.asarray(np.logical_or.reduce([none, *(constraint.rows for constraint in constraints)]))
+
     @property
     def has_no_effect(self) -> bool:
         """Whether the rule has a flaw, and the trial shows that no pod would be placed otherwise without it."""
@@ -201,6 +240,9 @@ class NodeRuleRecord(RuleRecord[NodeRule]):
 
     def _rank_nodes(self, cycle: Cycle) -> Int64Array:
         return (~selector_matches(cycle.snapshot.columns.all_nodes, self.rule.selector)).astype(np.int64)
+
+    def _find_rejected(self, constraints: Sequence[failures.Constraint]) -> BoolArray:
+        return ~self.matching
 
 
 class TopologyRecord(RuleRecord[Rule]):
@@ -345,6 +387,11 @@ class SpreadRecord(TopologyRecord):
         numbers = columns.label(rule.key)[0]
         return np.where(numbers > 0, sums[numbers], np.iinfo(np.int64).max)
 
+    def _find_rejected(self, constraints: Sequence[failures.Constraint]) -> BoolArray:
+        codes = ReasonCode.TOPOLOGY_SPREAD, ReasonCode.MISSING_TOPOLOGY_LABEL
+        spreads = (one for one in constraints if one.reason.code in codes)
+        return self._join_rows(one for one in spreads if not one.subject or one.subject.rule.key == self.rule.term.key)
+
 
 class AffinityRecord(TopologyRecord):
     """The record of a pod affinity or anti-affinity term."""
@@ -419,6 +466,11 @@ class AffinityRecord(TopologyRecord):
         columns, term = cycle.snapshot.columns, self.rule.term
         matches = sum_by_domain(columns, term.key, get_term_counter(cycle, term))[columns.label(term.key)[0]]
         return matches if self.rule.repels else (matches == 0).astype(np.int64)
+
+    def _find_rejected(self, constraints: Sequence[failures.Constraint]) -> BoolArray:
+        code = ReasonCode.POD_ANTI_AFFINITY if self.rule.repels else ReasonCode.POD_AFFINITY
+        terms = (one for one in constraints if one.reason.code is code)
+        return self._join_rows(one for one in terms if one.subject in (None, self.rule.term))
 
 
 type Record = SpreadRecord | AffinityRecord | NodeRuleRecord

@@ -96,6 +96,10 @@ def judge_rule(record: Record) -> Verdict:
         return Verdict(subject, "was", _describe_outvote(record, outvote), details)
     if record.breach:
         return Verdict(subject, "is", _describe_breach(record), (*details, *_explain_breach(record)))
+    if rejection := record.rejection:
+        nodes = name_nodes(record.replicas.cycle.snapshot, rejection.rows)
+        outcome = f"keeps `{rejection.pod.name}` off {nodes}, but not alone"
+        return Verdict(subject, "", outcome, details, is_notable=rejection.is_deciding)
     if isinstance(record, AffinityRecord) and record.missing:
         return Verdict(subject, "is", "met as far as it can be", details, _describe_limit(record), is_notable=False)
     return Verdict(subject, "is", _describe_success(record), details, is_notable=False)
