@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Self
 
 from scheduler.analysis.causes.cause_codes import Trait
 from scheduler.analysis.causes.evidence import quote
+from scheduler.analysis.causes.kubectl_context import KubectlContext
 from scheduler.analysis.causes.provenance import Provenance
 from scheduler.analysis.causes.reported import ReportedReason
 from scheduler.analysis.causes.root_causes import NO_SUBJECT, Link, Prognosis, Remedy, RootCause, encode_key, format_key
@@ -344,7 +345,7 @@ class Finding:
         details += [("Warning", warning) for warning in (*found.warnings, self._describe_unsimulated()) if warning]
         return [(label, text) for label, text in dict.fromkeys(details) if text not in shown]
 
-    def as_json(self, context: str = "") -> dict[str, Any]:
+    def as_json(self, context: KubectlContext = "") -> dict[str, Any]:
         """Return the finding as JSON data. `context` is the kubeconfig context for the commands."""
         affected = [
             {"object": encode_key(symptom.subject), "ready": symptom.ready, "desired": symptom.desired}

@@ -7,7 +7,7 @@ from typing import Any, Literal, cast
 
 import msgspec
 
-from scheduler.analysis.causes.kubectl_context import add_context
+from scheduler.analysis.causes.kubectl_context import KubectlContext, add_context
 from scheduler.analysis.causes.root_causes import Remedy, RiskLevel
 from scheduler.analysis.placement.workloads import format_counts
 from scheduler.analysis.workloads.summaries import WORKLOAD_KINDS
@@ -90,7 +90,7 @@ def _summarize_fix(tried: Tried) -> str:
     return join_sentences(f"{tried.fix.short_title or tried.fix.title}.", result.plan.generator, *dict.fromkeys(costs))
 
 
-def encode_fix(one: Tried, context: str = "") -> dict[str, Any]:
+def encode_fix(one: Tried, context: KubectlContext = "") -> dict[str, Any]:
     """Return a simulated fix and its result as JSON-compatible data.
 
     Sorting by `rank` puts the best fix first. `edits` holds the serialized `change.Edit` values. `context` is
@@ -125,7 +125,7 @@ def encode_fix(one: Tried, context: str = "") -> dict[str, Any]:
     }
 
 
-def encode_best_fix(tried: Tried, context: str = "") -> dict[str, Any]:
+def encode_best_fix(tried: Tried, context: KubectlContext = "") -> dict[str, Any]:
     """Return `encode_fix` data for a diagnosis. It omits the edits, because they can hold whole manifests."""
     return {name: value for name, value in encode_fix(tried, context).items() if name != "edits"}
 

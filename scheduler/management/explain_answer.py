@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from scheduler.analysis.causes.cause_codes import Trait
-from scheduler.analysis.causes.kubectl_context import add_context
+from scheduler.analysis.causes.kubectl_context import KubectlContext, add_context
 from scheduler.analysis.causes.root_causes import Remedy
 from scheduler.analysis.workloads.summaries import find_top_owner, list_owners
 from scheduler.diagnosis.findings import Finding, diagnose_problems
@@ -47,7 +47,7 @@ class ExplainAnswer:
     explainer: Explainer
     node: str
     wants_fixes: bool
-    context: str
+    context: KubectlContext
     shows_diffs: bool = True
     verbose: bool = False
     _earlier: tuple[FirstFix, ...] = field(default=(), init=False)

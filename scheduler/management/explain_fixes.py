@@ -5,7 +5,7 @@ one elsewhere, and formats the results.
 from collections.abc import Iterator
 from typing import Any
 
-from scheduler.analysis.causes.kubectl_context import add_context
+from scheduler.analysis.causes.kubectl_context import KubectlContext, add_context
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, join_words, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
@@ -28,7 +28,7 @@ class Fixes:
     """
 
     def __init__(
-        self, simulation: Simulation, context: str = "", *, awaits_node: bool = False, doubt: str = ""
+        self, simulation: Simulation, context: KubectlContext = "", *, awaits_node: bool = False, doubt: str = ""
     ) -> None:
         self.simulation, self.context, self.awaits_node = simulation, context, awaits_node
         self._doubt = doubt

@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.analysis.causes.kubectl_context import ContextInFiles, KubectlContext
 from scheduler.analysis.causes.message_reading import PodMessage
 from scheduler.analysis.causes.provenance import Provenance
 from scheduler.analysis.caveats.ignored_fields import IgnoredFields
@@ -57,7 +58,7 @@ from scheduler.manifests.importing.reading import Reader
 from scheduler.manifests.importing.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.importing.warnings import NO_NODES, drop_unfounded_notices, notices
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
-from scheduler.manifests.live.kubeconfig import Context
+from scheduler.manifests.live.kubeconfig import Context, list_defining_files
 from scheduler.manifests.parsing.locate import find_field_lines
 lazy from scheduler import store
 lazy from scheduler.analysis.causes.own_schedulers import list_own_schedulers
@@ -115,7 +116,7 @@ class Input:
     is_cluster: bool = False
     notices: list[Notice] = field(default_factory=list)
     stored: Simulation | None = None  # a stored cluster's own state, with the queue and tie-breaks that its pages use
-    context: str = ""  # the kubeconfig context of a live cluster or a mirror, for suggested commands
+    context: KubectlContext = ""  # that of a live cluster or a mirror, for suggested commands
     live: Context | None = None  # the live cluster that was read
     observed_us: int = 0  # when a mirror last saw its cluster
     load_provenance: Callable[[], Provenance | None] = lambda: None  # of a stored cluster with edits
@@ -311,14 +312,14 @@ def read(
     settings = settings.replace_coverage(reader.coverage.add_omissions(warnings))
     notes = [*ignored, *(f"warning: {warning}" for warning in warnings)]
     if isinstance(filenames, Context):
-        namespace, context = filenames.namespace, filenames.name if filenames.kubeconfig else ""
+        context = ContextInFiles(filenames.name, list_defining_files(filenames)) if filenames.kubeconfig else ""
         return Input(
             manifests,
             configuration,
             profiles,
             notes,
             settings,
-            namespace,
+            filenames.namespace,
             True,
             warnings,
             context=context,

@@ -14,6 +14,7 @@ from django.apps import apps
 from django.conf import settings
 from django.core.management.base import CommandError, DjangoHelpFormatter, OutputWrapper
 
+from scheduler.analysis.causes.kubectl_context import ContextInFiles
 from scheduler.analysis.causes.message_reading import PodMessage
 from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.errors import Invalid, PodiumError
@@ -133,9 +134,13 @@ class OfflineCommand(PodiumCommand):
         if sum(map(bool, (options["filename"], options.get("cluster"), is_live))) > 1 or options.get("cluster") == "":
             raise CommandError(CHOOSE_INPUT, returncode=USAGE_ERROR)
         try:
-            return self._read_cluster(options, read_autoscaler_options(options))
+            given = self._read_cluster(options, read_autoscaler_options(options))
         except Invalid as error:
             raise Unreadable([f"error: {format_option_error(error)}"]) from None
+        is_for_others = options.get("output") in ("markdown", "html") and not options.get("kubeconfig")
+        if is_for_others and isinstance(given.context, ContextInFiles):  # its readers have their own KUBECONFIG
+            given.context = given.context.name
+        return given
 
     def _read_cluster(self, options: dict[str, Any], supplied: SuppliedInputs) -> Input:
         version, nodes = options.get("kube_version", ""), read_nodes_option(options)

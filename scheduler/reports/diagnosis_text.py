@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 lazy from django.template.loader import render_to_string
 
 from scheduler.analysis.causes.cause_codes import Trait
-from scheduler.analysis.causes.kubectl_context import add_context
+from scheduler.analysis.causes.kubectl_context import KubectlContext, add_context
 from scheduler.analysis.causes.root_causes import Remedy, format_key
 from scheduler.analysis.nodes.node_bricks import (
     PictureNode,
@@ -64,7 +64,7 @@ class ProblemReport:
     notes: list[str]
     fixes: dict[Problem, Tried | None] = field(default_factory=dict)
     diagnosis: ClusterDiagnosis | None = None
-    context: str = ""
+    context: KubectlContext = ""
     is_searched: bool = False
     alternatives: dict[Problem, list[Tried]] = field(default_factory=dict)
     nodes: list[PictureNode] = field(default_factory=list)

@@ -11,7 +11,7 @@ from typing import Any, Literal, Self
 
 from scheduler.analysis.causes.cause_codes import CauseType, SearchRole, Trait, get_cause_type
 from scheduler.analysis.causes.changed_fields import describe_changed_fields
-from scheduler.analysis.causes.kubectl_context import add_context
+from scheduler.analysis.causes.kubectl_context import KubectlContext, add_context
 from scheduler.engine.formatting import capitalize, join_sentences, strip_markup
 from scheduler.engine.framework.fixes.change import Clone, Delete, Fix, Patch
 from scheduler.engine.framework.parties import name_object
@@ -138,7 +138,7 @@ class Remedy:
         changed = replace(self, risk=risk, risks=(*self.risks, *texts), drawbacks=drawbacks, is_workaround=True)
         return replace(changed, summary=join_sentences(self.summary, *texts)) if self.summary else changed
 
-    def as_json(self, context: str = "") -> dict[str, Any]:
+    def as_json(self, context: KubectlContext = "") -> dict[str, Any]:
         """Return the remedy as JSON data. `context` is the kubeconfig context for its commands."""
         return {
             "title": strip_markup(self.title),

@@ -15,6 +15,7 @@ from scheduler.manifests.live.config_text import PARSE_ERRORS, load_documents
 
 SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 IN_CLUSTER = "in-cluster"
+_DEFAULT_KUBECONFIG = "~/.kube/config"
 _PATH_FIELDS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
 
 
@@ -88,7 +89,7 @@ def find_context(kubeconfig: str = "", name: str = "") -> Context:
     """
     if kubeconfig:
         return replace(context_of(kubeconfig, name), for_command=True)
-    default = os.environ.get("KUBECONFIG") or "~/.kube/config"
+    default = os.environ.get("KUBECONFIG") or _DEFAULT_KUBECONFIG
     if _merge(default, skip_missing=True).contexts:
         return replace(context_of(default, name), for_command=True)
     if name in ("", IN_CLUSTER) and _is_in_pod():
@@ -108,6 +109,26 @@ def load_entries(context: Context) -> tuple[dict[str, Any], dict[str, Any]]:
     merged = _read(context.kubeconfig)
     fields = merged.contexts.get(context.name, _ContextFields())
     return merged.clusters.get(fields.cluster or "", {}), merged.users.get(fields.user or "", {})
+
+
+def list_defining_files(context: Context) -> tuple[str, ...]:
+    """Return the absolute paths of the kubeconfigs that a context, its cluster and its user come from, in order.
+
+    There are none for ~/.kube/config, unless KUBECONFIG keeps kubectl from reading it. Raises `Refused`.
+    """
+    paths = split_paths(context.kubeconfig)
+    if paths == split_paths(_DEFAULT_KUBECONFIG) and not os.environ.get("KUBECONFIG"):
+        return ()
+    if len(paths) == 1:
+        return (str(paths[0]),)
+    fields = _read(context.kubeconfig).contexts.get(context.name, _ContextFields())
+    missing, found = {("contexts", context.name), ("clusters", fields.cluster), ("users", fields.user)}, []
+    for path in filter(os.path.exists, paths):
+        file = _parse(path)
+        if defined := {(part, name) for part, name in missing for one in getattr(file, part) or () if one.name == name}:
+            missing -= defined
+            found.append(str(path))
+    return tuple(found)
 
 
 def _is_in_pod() -> bool:

@@ -2,6 +2,7 @@
 
 # ruff: noqa: F811
 import json
+import shlex
 
 import pytest
 from django.core.management import CommandError
@@ -92,3 +93,41 @@ def test_files_and_a_context_exclude_each_other(api, capsys):
     with pytest.raises(CommandError, match="Specify either"):
         run(capsys, "diagnose", "-f", "a.json", "--context", "prod")
     assert not api.asked
+
+
+def read_fix_command(capsys, *options):
+    report = json.loads(run(capsys, "explain", "other", "--fixes", "-o", "json", *options).out)
+    return shlex.split(next(line for fix in report["fixes"] for line in fix["commands"] if line.startswith(("k", "K"))))
+
+
+@pytest.mark.parametrize("is_option", [True, False])
+def test_a_fix_names_the_kubeconfig_that_was_read(api, capsys, monkeypatch, tmp_path, is_option):
+    monkeypatch.chdir(tmp_path)
+    lab = api.kubeconfig.copy(api.kubeconfig.with_name("ann's $lab.json"))
+    monkeypatch.setenv("KUBECONFIG", str(api.kubeconfig) if is_option else f"missing:{lab.name}:{api.kubeconfig}")
+    command = read_fix_command(capsys, *(["--kubeconfig", lab.name] if is_option else []))
+    assert command[:3] == ["kubectl", "--context=prod", f"--kubeconfig={lab}"]
+
+
+def test_a_fix_names_every_file_that_the_context_needs(api, capsys, monkeypatch, tmp_path):
+    first = tmp_path / "my contexts"
+    first.write_text(json.dumps({"contexts": json.loads(api.kubeconfig.read_text())["contexts"]}))
+    monkeypatch.setenv("KUBECONFIG", f"{first}:{api.kubeconfig}")
+    assert read_fix_command(capsys)[:3] == [f"KUBECONFIG={first}:{api.kubeconfig}", "kubectl", "--context=prod"]
+
+
+def test_a_fix_does_not_name_the_default_kubeconfig(api, capsys, monkeypatch, tmp_path):
+    (tmp_path / ".kube").mkdir()
+    api.kubeconfig.copy(tmp_path / ".kube/config")
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("KUBECONFIG")
+    assert "--kubeconfig" not in " ".join(read_fix_command(capsys))
+
+
+@pytest.mark.parametrize(
+    ("options", "has_path"),
+    [("-o json", True), ("-o json --anonymise", False), ("-o markdown", False), ("-o markdown --kubeconfig {}", True)],
+)
+def test_a_report_for_others_has_no_path_from_the_environment(api, capsys, options, has_path):
+    out = run(capsys, "diagnose", "--fixes", *options.format(api.kubeconfig).split()).out
+    assert ("kubectl " in out, str(api.kubeconfig) in out) == (True, has_path)
