@@ -2,6 +2,7 @@
 
 import json
 import re
+from collections.abc import Iterator
 from typing import Any
 
 from django.http import QueryDict
@@ -79,7 +80,7 @@ def fill_form(
     fields |= {"kind": question.kind, "selector": question.selector or fields.get("nodes", "")}
     documents = {name: noun for name, noun in _DOCUMENTS.items() if getattr(question, name) is not None}
     if question.release and _is_plain(question.release):
-        fields["manifest"] = "---\n".join(map(yaml_text, question.release.objects))
+        fields["manifest"] = "---\n".join(map(yaml_text, _list_as_submitted(question.release)))
         del documents["release"]
     for strategy in _STRATEGIES:
         if question.configuration == set_strategy(configuration, strategy, _get_target(question.to_version, behavior)):
@@ -102,7 +103,17 @@ def _is_plain(release: Release) -> bool:
     """Return whether the release's objects are all that matters of it, and anyone may read them."""
     rest = replace(release, objects=[], defaulted=[], digests={}, nulls={}, meets_no_values=False, compressed_bytes=0)
     is_secret = any(has_sensitive_values(manifest) or is_masked(manifest) for manifest in release.objects)
-    return rest == Release() and not is_secret
+    return rest == Release(is_namespace_guessed=release.is_namespace_guessed) and not is_secret
+
+
+def _list_as_submitted(release: Release) -> Iterator[dict[str, Any]]:
+    """Yield the release's objects without a guessed namespace, so that the form's default namespace applies to them."""
+    guessed = set(release.defaulted if release.is_namespace_guessed else ())
+    for manifest in release.objects:
+        metadata = dict(manifest["metadata"])
+        if metadata.get("namespace") == "default" and f"{manifest['kind']}/{metadata.get('name')}" in guessed:
+            del metadata["namespace"]
+        yield manifest | {"metadata": metadata}
 
 
 def _parse_value(option: Option, text: str) -> Any:

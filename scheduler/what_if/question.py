@@ -133,6 +133,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `resources`: the custom resources among `others`, as a cluster stores them. `field_faults`: `unknown_fields` as
     pairs of a title and a message. `restart_policy_problems`: `restart_policy_errors` with their lines.
     `nulls`: the null fields that were removed from each object's spec, by its title, as `select_nulls` gives them.
+    `is_namespace_guessed`: the user gave no namespace for the `defaulted` objects.
     """
 
     objects: list[dict[str, Any]] = []
@@ -155,6 +156,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     field_faults: list[tuple[str, str]] = []
     restart_policy_problems: list[InputProblem] = []
     nulls: dict[str, dict[str, Any]] = {}
+    is_namespace_guessed: bool = False
 
     def list_unknown_fields(self, title: str) -> list[str]:
         """Return a message for each unknown field of an object. Earlier releases stored only `unknown_fields`."""

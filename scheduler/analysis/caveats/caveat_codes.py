@@ -130,7 +130,10 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "missing-owner": ({_UNKNOWN}, "An object's owner is not in the input, so it may be garbage-collected."),
         "namespace-flag": ({_UNKNOWN}, "`kubectl apply -n` refuses an object that names another namespace."),
         "namespace-order": ({_BLOCKER, _UNKNOWN}, "A new Namespace comes after objects that are in it."),
-        "other-namespace": ({_ASSUMED}, "An object is created, although one of its name exists in another namespace."),
+        "other-namespace": (
+            {_UNKNOWN, _ASSUMED},
+            "An object without a namespace is created, although one of its name exists in another.",
+        ),
         "oversized-object": ({_BLOCKER, _UNKNOWN}, "An object is too large for kubectl's last-applied annotation."),
         "repeated-object": ({_UNKNOWN}, "An object is in a Helm release twice."),
         "resource-version": ({_UNKNOWN, _UNCHECKED}, "A manifest has a `resourceVersion`, which may be outdated."),

@@ -48,13 +48,20 @@ class InvalidRelease(Invalid):
 
 
 def read_release(
-    sources: list[Source], namespace: str = "default", secret: bytes = b"", originals: list[Manifest] | None = None
+    sources: list[Source],
+    namespace: str = "",
+    secret: bytes = b"",
+    originals: list[Manifest] | None = None,
+    *,
+    guess: str = "default",
 ) -> Release:
     """Read and validate a release's manifests, using `namespace` for objects without one. Raises `InvalidRelease`.
 
+    `guess` stands in for an empty `namespace`.
     `secret` is the key for the digests by which it is compared with workloads whose sensitive values were dropped.
     `originals` is extended with every manifest as it was written, with its namespace.
     """
+    is_guessed, namespace = not namespace, namespace or guess
     if faults := validate_manifest(
         "Namespace", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}
     ):
@@ -104,6 +111,7 @@ def read_release(
         hides_secrets=reader.files.hides_secrets,
         nulls={title: reader.nulls[title] for title in map(format_title, signed) if title in reader.nulls},
         resources=[reduce_custom_resource(other) for other in reader.others if is_reduced(other)],
+        is_namespace_guessed=is_guessed and bool(reader.defaulted),
     )
 
 

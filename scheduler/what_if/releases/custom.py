@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from scheduler.analysis.caveats.new_pods import VERTICAL, describe_change, is_resizing, read_target
-from scheduler.analysis.caveats.records import Caveat, Parts, format_title, instruct
+from scheduler.analysis.caveats.records import Caveat, format_title, instruct
 from scheduler.analysis.playing import operators
 from scheduler.analysis.workloads.summaries import find_object, summarize_workload
 from scheduler.engine.errors import Invalid
@@ -21,6 +21,7 @@ from scheduler.engine.operators.demand import (
     read_scaling,
 )
 from scheduler.engine.operators.groups import Demand
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.listing import is_hand_written
 from scheduler.engine.state.owners import MANAGED
 from scheduler.what_if.question import Release
@@ -220,13 +221,20 @@ def _get_digests(resource: Manifest | None) -> set[str]:
 
 
 def _judge_objects(assessment: Assessment, release: Release) -> Iterator[Caveat]:
-    state = assessment.run.after
     for key in (key for key in map(identify_manifest, release.objects) if key[0] == "WorkloadSpread"):
         text = f"WorkloadSpread {key[2]} may change pods, and its controller is not simulated."
         yield Caveat.unknown("workload-spread", text, subject=key)
-    for key, status in assessment.required.items():
-        twins = [twin.namespace for twin in state.objects(key[0]) if twin.name == key[2] and twin.namespace != key[1]]
-        if status == "created" and twins and f"{api_kind(key[0])}/{key[2]}" in release.defaulted:
+    yield from _judge_namesakes(assessment.run.before, release)
+
+
+def _judge_namesakes(before: Simulation, release: Release) -> Iterator[Caveat]:
+    """Yield the new objects that name no namespace, and may be meant to update one of their name in another."""
+    defaulted = set(release.defaulted)
+    judge = Caveat.unknown if release.is_namespace_guessed else Caveat.assumption
+    for key in map(identify_manifest, (*release.objects, *release.resources)):
+        if f"{api_kind(key[0])}/{key[2]}" not in defaulted or before.cluster.get(*key):
+            continue
+        if twins := [twin.namespace for twin in before.objects(key[0]) if twin.name == key[2] and twin.namespace]:
             text = f"{format_title(key)} is created anew, although one of that name exists in {list_some(twins)}."
-            advice: Parts = " To update that one, ", instruct("namespace"), "."
-            yield Caveat.assumption("other-namespace", text, *advice, subject=key)
+            advice = " To say which is meant, " if release.is_namespace_guessed else " To update that one, "
+            yield judge("other-namespace", text, advice, instruct("namespace"), ".", subject=key)
