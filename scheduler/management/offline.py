@@ -72,6 +72,7 @@ lazy from scheduler.services.resources.coverage import complete_settings
 lazy from scheduler.services.resources.mirrors import get_context
 
 _MAX_CONFIGURATION_ERRORS = 20
+_UNNAMED_ERROR = "invalid object. To see why, leave out --anonymise"
 
 
 class Unreadable(Exception):  # noqa: N818 - read as a sentence
@@ -240,9 +241,11 @@ def read(
     supplied: SuppliedInputs = NOTHING_SUPPLIED,
     find_messages: Callable[[Reader], list[PodMessage]] | None = None,
     nodes: StarterNodes | None = None,
+    hides_names: bool = False,
 ) -> Input:
     """Read and validate a command's input from files or a live cluster. With `lazy`, manifests are decoded on demand.
 
+    With `hides_names`, the error for an invalid object has only its file and line.
     Raises `Unreadable` with all errors for invalid input, `Invalid` if `supplied` does not suit it, and `Refused` if a
     live cluster cannot be read.
     """
@@ -262,6 +265,8 @@ def read(
         raise OnlyMessagesError(messages)
     _leave_out_idle_hooks(reader)
     problems = reader.report.faults
+    if hides_names:
+        problems.withhold(_UNNAMED_ERROR)
     errors = [*map(str, problems), *([f"error: and {problems.omitted_count:,} more"] if problems.omitted_count else [])]
     if errors and not (skip_invalid and reader.entries):
         _print_encodings(reader)
@@ -419,6 +424,11 @@ def read_stored(
         load_edit_warnings=lambda: load_edit_warnings(cluster),
         load_placement_records=lambda: load_placement_records(cluster),
     )
+
+
+def count_omitted_warnings(warnings: Collection[object]) -> list[str]:
+    """Return the note that stands for these warnings in anonymised output, or no note if there are none."""
+    return [f"Warnings omitted because they may contain names: {len(warnings)}."] if warnings else []
 
 
 def has_namespace(simulation: Simulation, namespace: str) -> bool:

@@ -119,6 +119,8 @@ class OfflineCommand(PodiumCommand):
     def _read_and_note(self, options: dict[str, Any], later: list[str]) -> Input:
         """Read the input, and print its notes. Those that should follow the answer are added to `later` instead."""
         given = self.read_input(options)
+        if options.get("anonymise"):
+            given.notes = [f"warning: {note}" for note in offline.count_omitted_warnings(given.notices)]
         wants_all = options.get("show_notes") or options.get("verbose")
         if self.is_terse and options["output"] == "table" and not wants_all:
             minor, settings = given.list_minor_notes(), given.settings
@@ -158,6 +160,7 @@ class OfflineCommand(PodiumCommand):
                 supplied=supplied,
                 find_messages=find_messages if self.reads_messages else None,
                 nodes=nodes,
+                hides_names=bool(options.get("anonymise")),
             )
 
     def find_context(self, options: dict[str, Any]) -> Context:

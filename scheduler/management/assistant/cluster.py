@@ -15,7 +15,7 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management.diagnosing import anonymise_given
-from scheduler.management.offline import Input
+from scheduler.management.offline import Input, count_omitted_warnings
 from scheduler.manifests.anonymize import NOTE
 from scheduler.manifests.anonymize.names import Names
 from scheduler.manifests.sensitive import mask_values
@@ -82,7 +82,7 @@ class ClusterSource:
         minor = given.list_minor_notes()
         notes = [note for notice in given.notices if (note := f"warning: {notice}") not in minor]
         if self.names:
-            notes = [NOTE, *([f"Warnings omitted because they may contain names: {len(notes)}."] if notes else [])]
+            notes = [NOTE, *count_omitted_warnings(notes)]
             given = replace(anonymise_given(given, self.names), namespace="default")
         version = [] if given.settings.is_version_exact else [given.settings.describe_version()]
         provenance, warnings = given.load_provenance(), given.load_edit_warnings()

@@ -92,7 +92,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             notes.append(f"Only namespace {namespace} is listed.")
         if options["anonymise"]:
             given = anonymise_given(given)
-            notes = [NOTE, *([f"Warnings omitted because they may contain names: {len(notes)}."] if notes else [])]
+            notes = [NOTE, *offline.count_omitted_warnings(notes)]
         simulation, forbidden = given.prepare_simulation()
         given = replace(given, manifests=())  # frees their index, a fifth of the memory, for the analysis
         with show_progress(self.stderr) as progress:

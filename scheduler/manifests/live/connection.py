@@ -62,7 +62,8 @@ def open_connection(context: Context, abandoned: threading.Event | None = None) 
 
 @cache  # once, however often the login is renewed
 def _warn_unverified(context_name: str) -> None:
-    text = f"Context {context_name!r} sets insecure-skip-tls-verify, so the API server's certificate is not verified."
+    """Warn once for each context. The text leaves out its name, which anonymised output must not have."""
+    text = "The kubeconfig sets insecure-skip-tls-verify, so the API server's certificate is not verified."
     print(f"warning: {text}", file=sys.stderr)
 
 

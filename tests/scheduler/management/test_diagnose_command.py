@@ -245,3 +245,20 @@ def test_stored_cluster(capsys):
     ran = run(capsys, "diagnose", "--cluster", cluster.name, "--kube-version", "1.36", "--anonymise", "--show-notes")
     assert ran.out.startswith("1 problem: 1 pod Pending. 4 pending pods can be scheduled (default/")
     assert "Simulating Kubernetes 1.36" in ran.err
+
+
+@pytest.mark.parametrize(
+    ("fields", "options", "words"),
+    [
+        ({"nodeNam": "a"}, (), "Warnings omitted"),
+        ({"nodeNam": "a"}, ("-o", "json", "--show-notes"), "Warnings omitted"),
+        ({"cpu": "payroll"}, ("--skip-invalid",), "Warnings omitted"),
+        ({"cpu": "payroll"}, (), "objects.json:1: invalid"),
+    ],
+)
+def test_anonymising_leaves_no_name_on_standard_error(capsys, tmp_path, fields, options, words):
+    custom = build("payroll.test/v1", "Payroll", "payroll")
+    files = written(tmp_path, [a_node("payroll"), a_pod("payroll", namespace="payroll", **fields), custom])
+    ran = run(capsys, "diagnose", *files, "--anonymise", *options)
+    assert words in ran.err
+    assert "payroll" not in (ran.out + ran.err).lower()
