@@ -43,6 +43,7 @@ from scheduler.services.accounts.restrictions import (
     may_use_name,
     meets_case_restrictions,
 )
+from scheduler.services.accounts.students import is_student
 from scheduler.services.loading.cases import list_case_restrictions, may_change_case
 from scheduler.services.loading.handouts import is_name_unused, restrict_to_student
 from scheduler.services.resources.clusters import cluster_create
@@ -201,17 +202,19 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
     settings = msgspec.convert(head.settings, Settings)
     if settings.grace_periods is None:  # the lesson plays without the node lifecycle, but its cluster can be edited
         settings = msgspec.structs.replace(settings, grace_periods=False)
-    is_student = case is not None and not meets_case_restrictions(request.user, case)
+    assert isinstance(request.user, User)
+    is_locked_out = case is not None and not meets_case_restrictions(request.user, case)
+    is_private = is_locked_out or is_student(request.user)
 
     def restrict_access(created: Cluster, _: object) -> None:
         assert isinstance(request.user, User)
-        if case and is_student:
+        if case and is_locked_out:
             restrict_to_student(created, case, request.user)
         elif case:
             inherit_restrictions(created, case)
 
     cluster = cluster_create(
-        next(name for name in _iterate_free_names(slug, request.user) if not is_student or is_name_unused(name)),
+        next(name for name in _iterate_free_names(slug, request.user) if not is_private or is_name_unused(name)),
         lesson.objects,
         seed=head.seed,
         configuration=head.configuration or None,

@@ -15,9 +15,11 @@ from scheduler.engine.notices import Coverage
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint, Cluster, Event
+from scheduler.models.access import Ancestor
 from scheduler.models.transactions import write_atomically
 from scheduler.services.accounts.ownership import inherit_owner
 from scheduler.services.accounts.restrictions import inherit_restrictions
+from scheduler.services.accounts.students import list_private_names, restrict_to_creator
 from scheduler.services.clients.scheduler_results import annotate_pods, load_late_results
 from scheduler.services.loading.retention import summarize_for_branch
 from scheduler.services.resources.clusters import validate_cluster
@@ -70,6 +72,7 @@ def cluster_branch(
         record_new_cluster(branch)
         inherit_restrictions(branch, origin)
         inherit_owner(branch, origin)
+        restrict_to_creator(branch, actor)
         if summary is not None:
             summary.save(branch.pk)
         _copy_log(cluster_id, branch.pk, summary.seq if summary else 0, seq)
@@ -98,6 +101,9 @@ def branch_name(origin: str, seq: int, change: str = "") -> str:
     ending = f"-{words}" if words else f"-at-{seq}"
     stem = f"{origin[: NAME_LENGTH - len(ending) - 5].rstrip('-')}{ending}"
     taken = set(Cluster.objects.filter(name__startswith=stem).values_list("name", flat=True))
+    taken.update(
+        list_private_names(stem), Ancestor.objects.filter(name__startswith=stem).values_list("name", flat=True)
+    )
     names = (stem if number == 1 else f"{stem}-{number}" for number in range(1, MAX_BRANCHES))
     free = next((name for name in names if name not in taken), None)
     if free is None:

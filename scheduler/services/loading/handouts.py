@@ -5,6 +5,7 @@ import re
 from typing import Literal
 
 from django.contrib.auth.models import Group, User
+from django.db.models import Q
 from django.utils.text import slugify
 
 from scheduler import store
@@ -16,24 +17,26 @@ from scheduler.models.transactions import write_atomically
 from scheduler.services.accounts.ownership import has_values_to_mask, record_owner
 from scheduler.services.accounts.restrictions import get_visible_cases, may_view_cluster
 from scheduler.services.accounts.roles import OPERATOR
+from scheduler.services.accounts.students import OWN_GROUP_ENDING, ensure_own_group
 from scheduler.services.loading.branch import NAME_LENGTH, cluster_branch
 from scheduler.services.loading.erasing import erase_undone
 from scheduler.services.resources.clusters import cluster_delete
 from scheduler.services.writing.past import preload_states
-
-_GROUP_STEM_LENGTH = 120
 
 
 def protect_original(original: Cluster, group_name: str) -> bool:
     """Restrict the cluster to administrators unless it has a restriction, and return whether this changed anything.
 
     The group becomes the audience of the lessons that are saved from it. Raises `Refused` if that restriction admits
-    the whole group.
+    the whole group, or a student who once gave the name to a cluster of their own.
     """
     with write_atomically():
         open_lessons = _list_open_lessons(original)
         restriction, is_new = Restriction.objects.get_or_create(cluster_name=original.name)
-        if admitted := restriction.groups.filter(name__in=(group_name, OPERATOR)).first():
+        admits_class = Q(name__in=(group_name, OPERATOR))
+        if original.handout_seq is None:  # a student's copy may be handed out, and stays theirs
+            admits_class |= Q(name__regex=OWN_GROUP_ENDING)
+        if admitted := restriction.groups.filter(admits_class).first():
             raise Refused(
                 f'Members of "{admitted}" could change {original}. First run: podium restrict {original} --group admin'
             )
@@ -55,7 +58,7 @@ def restrict_to_student(cluster: Cluster, case: Case, user: User) -> None:
 
     Call this in the transaction that creates the cluster, under a name that `is_name_unused`.
     """
-    Restriction.objects.create(cluster_name=cluster.name).groups.add(_ensure_own_group(user))
+    Restriction.objects.create(cluster_name=cluster.name).groups.add(ensure_own_group(user))
     if case.ancestors.filter(mirrored=True).exists():
         Ancestor.objects.create(cluster=cluster, name=cluster.name, mirrored=True)
 
@@ -101,24 +104,15 @@ def _detach(branch: Cluster, description: str) -> None:
 
 def _reserve_name(original: str, user: User) -> str:
     """Return the name of the user's copy, after restricting it to the user if it is new."""
-    group, names = _ensure_own_group(user), _list_names(original, user)
-    if reserved := group.restrictions.filter(cluster_name__in=names).first():
+    group, names = ensure_own_group(user), _list_names(original, user)
+    own_work = Cluster.objects.filter(name__in=names, handout_seq=None).values("name")
+    if reserved := group.restrictions.filter(cluster_name__in=names).exclude(cluster_name__in=own_work).first():
         return reserved.cluster_name
     for name in names:
         if is_name_unused(name):
             Restriction.objects.create(cluster_name=name).groups.add(group)
             return name
     raise Refused(f'The name "{names[-1]}" is taken.')
-
-
-def _ensure_own_group(user: User) -> Group:
-    """The group's name ends with the user's ID, so that a later account of the same name inherits no copies."""
-    ending = f" (user {user.pk})"
-    group = Group.objects.filter(name__endswith=ending).first()
-    if group is None:
-        group = Group.objects.create(name=user.username[:_GROUP_STEM_LENGTH] + ending)
-    user.groups.add(group)
-    return group
 
 
 def _list_names(original: str, user: User) -> list[str]:

@@ -26,6 +26,7 @@ from scheduler.manifests.scenarios.scenario import ScenarioFile
 from scheduler.manifests.scenarios.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
 from scheduler.models.transactions import defer_until_commit, write_atomically
+from scheduler.services.accounts.students import restrict_to_creator
 from scheduler.services.writing.actors import SCHEDULER_SUFFIX
 from scheduler.services.writing.beginning import create_simulation
 from scheduler.services.writing.commit import Committed, execute, record_new_cluster, write
@@ -259,6 +260,8 @@ def _save(
         store.checkpoint_save(cluster.pk, simulation.seq, blob.result())
         if before_commit is not None:
             before_commit(cluster, simulation)
+        if not replaced:  # a cluster that others use stays open to them
+            restrict_to_creator(cluster, staging.actor)
         record_new_cluster(cluster)
     report_progress("Writing tables", 1, 1)
     identity = store.get_identity(cluster.pk)

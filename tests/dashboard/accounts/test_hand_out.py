@@ -1,5 +1,6 @@
 """`podium hand-out` gives each member of a group a private copy, and never replaces one unasked."""
 
+import json
 import re
 from io import StringIO
 
@@ -11,16 +12,19 @@ from django.urls import reverse
 
 from dashboard.learn.lesson import read_lesson_text
 from scheduler.manifests.demo.texts import DEMO_TEXTS
+from scheduler.manifests.files.sources import Source
 from scheduler.models import Cluster
 from scheduler.models.access import Ancestor, Restriction
-from scheduler.services import cluster_branch
+from scheduler.services import cluster_branch, cluster_create
 from scheduler.services.accounts.identities import sync_oidc_user
 from scheduler.services.accounts.restrictions import get_visible_cases, get_visible_clusters, restrict_cluster
 from scheduler.services.accounts.tokens import create_api_token
 from scheduler.services.loading import handouts
 from scheduler.services.loading.cases import case_create
+from scheduler.services.loading.imports import cluster_import
+from scheduler.services.loading.names import free_name
 from tests.dashboard.roles import ApiClient, create_user, log_in
-from tests.scheduler.builders import a_cluster
+from tests.scheduler.builders import a_cluster, a_node
 
 pytestmark = pytest.mark.django_db
 
@@ -257,3 +261,62 @@ def test_a_cluster_that_a_student_opens_from_a_lesson_is_private_to_them(lab, te
     for name in ("ann", "bob"):
         log_in(User.objects.get(username=name)).post("/learn/quiz/open/")
     assert (list_visible("ann"), list_visible("bob")) == (["case-quiz", "lab-ann"], ["case-quiz-2", "lab-bob"])
+
+
+CREATIONS = {
+    "empty": lambda user: ApiClient(user).send("/clusters", {"name": "mine"}),
+    "branch": lambda user: ApiClient(user).send("/clusters/open/branches", {}),
+    "lesson": lambda user: log_in(user).post("/learn/selector/open/"),
+    "import": lambda user: cluster_import(
+        free_name("mine.json"), [Source("a.json", content=json.dumps(a_node("a")).encode())], actor=user.username
+    ),
+}
+
+
+@pytest.mark.parametrize("way", CREATIONS)
+def test_a_classmate_cannot_delete_what_a_student_creates(teacher, way):
+    a_cluster(1, 0, 0, "open")
+    hand_out()
+    ann, bob = User.objects.filter(username__in=("ann", "bob")).order_by("username")
+    before = read_ids()
+    CREATIONS[way](ann)
+    (name,) = read_ids().keys() - before.keys()
+    assert ApiClient(bob).delete(f"/clusters/{name}").status_code == 404
+    assert name in list_visible("teacher")
+    assert ApiClient(ann).delete(f"/clusters/{name}").status_code == 204
+    if way != "empty":  # the next default name is not the one that stays restricted to Ann
+        CREATIONS[way](bob)
+        assert (len(list_visible("ann")), len(list_visible("bob"))) == (2, 3)
+
+
+def test_only_the_new_clusters_of_students_become_private(teacher):
+    a_cluster(1, 0, 0, "open")
+    hand_out()
+    teacher.groups.add(Group.objects.get(name="class"))
+    restrict_cluster("team", ["class"])
+    cluster_create("open", actor="ann", replace=True)
+    cluster_create("team", actor="ann")
+    cluster_create("teachers", actor="teacher")
+    cluster_create("eves", actor=create_user("eve", "operator").username)
+    assert list_visible("bob") == ["eves", "lab-bob", "open", "teachers", "team"]
+
+
+def test_a_student_cannot_hide_the_branches_of_a_deleted_cluster(teacher):
+    hand_out()
+    cluster_branch(cluster_create("old").pk, name="heir")
+    Cluster.objects.get(name="old").delete()
+    with pytest.raises(handouts.Refused, match="not available"):
+        cluster_create("old", actor="ann")
+    assert list_visible("bob") == ["heir", "lab-bob"]
+
+
+def test_a_students_names_do_not_capture_a_later_exercise(teacher):
+    hand_out()
+    own = cluster_create("exam-ann", actor="ann")
+    cluster_create("exam", actor="ann").delete()
+    cluster_create("exam")
+    with pytest.raises(CommandError, match="could change exam"):
+        hand_out(cluster="exam")
+    restrict_cluster("exam", ["admin"])
+    assert re.search(r"ann: created exam-ann-\w{6}\n", hand_out("--replace-all", cluster="exam"))
+    assert read_ids()["exam-ann"] == own.pk
