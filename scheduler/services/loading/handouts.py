@@ -103,25 +103,37 @@ def _detach(branch: Cluster, description: str) -> None:
 
 
 def _reserve_name(original: str, user: User) -> str:
-    """Return the name of the user's copy, after restricting it to the user if it is new."""
-    group, names = ensure_own_group(user), _list_names(original, user)
-    own_work = Cluster.objects.filter(name__in=names, handout_seq=None).values("name")
-    if reserved := group.restrictions.filter(cluster_name__in=names).exclude(cluster_name__in=own_work).first():
-        return reserved.cluster_name
-    for name in names:
+    """Return the name of the user's copy, after restricting it to the user if it is new.
+
+    It is like `lab-ann`, or else `lab-ann-5f0c2e`. A renamed user's copy is found by that digest, or by the name that
+    their own group has kept.
+    """
+    group = ensure_own_group(user)
+    first_username = re.sub(OWN_GROUP_ENDING, "", group.name)
+    plain, first_plain = (_build_plain_name(original, name) for name in (user.username, first_username))
+    ending = "-" + hashlib.blake2b(f"{original} {user.pk}".encode(), digest_size=3).hexdigest()
+    if reserved := _find_reserved(group, Q(cluster_name__in=(plain, first_plain)) | Q(cluster_name__endswith=ending)):
+        return reserved
+    unique = plain[: NAME_LENGTH - len(ending)].rstrip("-") + ending
+    may_be_plain = plain == first_plain and len(plain) <= NAME_LENGTH and not plain.endswith("-")
+    for name in (plain, unique) if may_be_plain else (unique,):
         if is_name_unused(name):
             Restriction.objects.create(cluster_name=name).groups.add(group)
             return name
-    raise Refused(f'The name "{names[-1]}" is taken.')
+    raise Refused(f'The name "{unique}" is taken.')
 
 
-def _list_names(original: str, user: User) -> list[str]:
-    """Return the names that the copy may have, best first: `lab-ann`, then one such as `lab-ann-5f0c2e`."""
-    words = slugify(re.sub(r"[.@+_]", "-", user.username))
-    plain = f"{original}-{words}"
-    digest = hashlib.blake2b(f"{original} {user.pk}".encode(), digest_size=3).hexdigest()
-    unique = f"{plain[: NAME_LENGTH - len(digest) - 1].rstrip('-')}-{digest}"
-    return [plain, unique] if words and len(plain) <= NAME_LENGTH else [unique]
+def _build_plain_name(original: str, username: str) -> str:
+    """Return a name such as `lab-ann`. It may be too long, and ends with "-" if the user's name has no Latin letter."""
+    return f"{original}-{slugify(re.sub(r'[.@+_]', '-', username))}"
+
+
+def _find_reserved(group: Group, matches: Q) -> str:
+    """Return the matching name of the group that has a copy, or else one without a cluster, or else ""."""
+    names = list(group.restrictions.filter(matches).order_by("-pk").values_list("cluster_name", flat=True))
+    handout_seqs = dict(Cluster.objects.filter(name__in=names).values_list("name", "handout_seq"))
+    copies = [name for name in names if handout_seqs.get(name)]
+    return next(iter(copies or [name for name in names if name not in handout_seqs]), "")
 
 
 def is_name_unused(name: str) -> bool:

@@ -320,3 +320,15 @@ def test_a_students_names_do_not_capture_a_later_exercise(teacher):
     restrict_cluster("exam", ["admin"])
     assert re.search(r"ann: created exam-ann-\w{6}\n", hand_out("--replace-all", cluster="exam"))
     assert read_ids()["exam-ann"] == own.pk
+
+
+def test_a_renamed_student_keeps_their_copies():
+    ann = User.objects.filter(pk=create_user("ann", "operator").pk)
+    hand_out("--add", "ann")
+    ann.update(username="bea")
+    assert hand_out() == "bea: kept lab-ann\n"
+    a_cluster(1, 0, 0, "exam")
+    name = hand_out(cluster="exam").split()[-1]
+    ann.update(username="cat")
+    assert hand_out(cluster="exam") == f"cat: kept {name}\n"
+    assert hand_out("--replace", "cat") == "cat: replaced lab-ann\n"
