@@ -67,6 +67,12 @@ class MinorNotice(Notice):
     """A notice that cannot make an answer wrong, so a terminal may only count it."""
 
 
+UNREAD_AUTOSCALER_STATUS = Notice(
+    "The ConfigMap kube-system/cluster-autoscaler-status could not be read, so node groups may autoscale unseen.",
+    code="unread-autoscaler-status",
+)
+
+
 def build_omission(code: str, message: str) -> Notice:
     return Notice(message, code=code, is_omission=True)
 
@@ -173,6 +179,10 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     @property
     def is_redacted(self) -> bool:
         return any(notice.code == REDACTED_CODE for notice in self.notices)
+
+    @property
+    def lacks_autoscaler_status(self) -> bool:
+        return any(notice.code == UNREAD_AUTOSCALER_STATUS.code for notice in self.notices)
 
     @property
     def has_unused_configuration(self) -> bool:

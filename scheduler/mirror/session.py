@@ -115,8 +115,9 @@ class Session:
         if has_listing:
             outcomes = {name: None if outcome == "read" else outcome for name, outcome in outcomes.items()}
         custom = self._custom.build_coverage(self._writer.coverage.custom)
-        self._writer.record_coverage(outcomes, custom)
-        if (groups := self._source.node_groups) is not None:
+        groups, notices = self._source.group_status
+        self._writer.record_coverage(outcomes, custom, notices)
+        if groups is not None:
             self._writer.record_node_groups(groups)
         has_objects = contact is not None and (self._synced is not None or not has_listing)
         if has_objects and now - self._scanned >= SCAN_SECONDS:

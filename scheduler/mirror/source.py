@@ -8,12 +8,11 @@ from http import HTTPStatus
 import msgspec
 
 from scheduler.engine.errors import Refused
-from scheduler.engine.settings import NodeGroupSize
 from scheduler.manifests.files.limits import DEFAULT
 from scheduler.manifests.live.api import Api
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.live.lists import REQUIRED, describe_status, read_version
-from scheduler.manifests.live.node_groups import fetch_node_groups
+from scheduler.manifests.live.node_groups import FAILED_STATUS, fetch_node_groups
 
 PROBE_SECONDS = 2.0
 PROBE_TIMEOUT_SECONDS = 10.0
@@ -53,7 +52,7 @@ class Source:
     def __init__(self, context: Context, stopping: threading.Event, uid: str = "") -> None:
         self.stopping, self.uid = stopping, uid
         self.version, self.error, self.contact = "", "", 0.0
-        self.node_groups: tuple[NodeGroupSize, ...] | None = None  # None while they cannot be read
+        self.group_status = FAILED_STATUS
         self.api = Api(context, DEFAULT, self.check_stopping)
 
     def check_stopping(self) -> None:
@@ -112,7 +111,9 @@ class Source:
                         self.api.reload(self.check_stopping)
 
     def read_node_groups(self) -> None:
-        self.node_groups = fetch_node_groups(self.api, self.check_stopping)
+        """Read cluster-autoscaler's status. After a failed request, the last answer stands."""
+        if (status := fetch_node_groups(self.api, self.check_stopping)).groups is not None:
+            self.group_status = status
 
     def keep_reading_node_groups(self) -> None:
         """Poll cluster-autoscaler's status until stopped. A watch would save nothing, as every scan rewrites it."""

@@ -92,12 +92,17 @@ class Writer:
 
         self._append(decide, {}, self.cursors)
 
-    def record_coverage(self, outcomes: dict[str, ListStatus | None], custom: CustomCoverage | None = None) -> None:
+    def record_coverage(
+        self,
+        outcomes: dict[str, ListStatus | None],
+        custom: CustomCoverage | None = None,
+        notices: tuple[Notice, ...] = (),
+    ) -> None:
         """Log which lists and objects the mirror lacks, if that changed. None keeps a list's recorded outcome."""
         lists = {name: outcome or self.coverage.lists.get(name, "pending") for name, outcome in outcomes.items()}
         names = sorted(about(key) for key in self.skipped if get_kind(key[0]).is_stored)
         skipped = Notice(UNREADABLE_OBJECTS, len(names), tuple(names[:10]), "unreadable-objects", is_omission=True)
-        coverage = Coverage(lists, (skipped,) if names else (), custom=custom)
+        coverage = Coverage(lists, (*notices, skipped) if names else notices, custom=custom)
 
         def decide(recorder: Recorder) -> None:
             recorder.set_time(time.time())

@@ -84,7 +84,7 @@ class Handler(BaseHTTPRequestHandler):
             return status, {"message": TOKEN}
         if path in self.server.documents:
             return 200, self.server.documents[path]
-        if "kruise" in path and not any(one.startswith(path) for one in self.server.lists):
+        if ("kruise" in path or "/configmaps/" in path) and not any(one.startswith(path) for one in self.server.lists):
             return 404, {}
         objects, end = self.server.lists.get(path, []), first + 2
         head = {"kind": f"{objects[0]['kind']}List", "apiVersion": objects[0]["apiVersion"]} if objects else {}

@@ -7,6 +7,7 @@ import pytest
 import yaml
 from django.core.management import call_command
 
+from scheduler.engine.notices import UNREAD_AUTOSCALER_STATUS
 from scheduler.manifests.demo import rollout_manifests
 from scheduler.manifests.live.lists import RESOURCES, read_version
 from scheduler.manifests.live.node_groups import STATUS_PATH
@@ -15,6 +16,7 @@ from tests.autoscaler_inputs import a_group_status, a_status
 from tests.manifests.api_server import PODS, TOKEN, api  # noqa: F401
 from tests.manifests.live_reading import read, refusal
 from tests.scheduler.commands import run
+from tests.what_if.manifests import node, pod
 
 EXEC = "client.authentication.k8s.io/v1"
 
@@ -43,7 +45,31 @@ def test_a_dump_keeps_only_the_groups_of_the_autoscalers_status(api, capsys, fla
 def test_a_status_that_cannot_be_read_costs_nothing_else(api, status, body):
     api.statuses[STATUS_PATH, 0], api.documents[STATUS_PATH] = status, body
     report = read(api)
-    assert (report.total.taken, report.warnings) == (6, [])
+    assert (report.total.taken, report.warnings) == (6, [UNREAD_AUTOSCALER_STATUS])
+
+
+@pytest.mark.parametrize(
+    ("status", "options", "is_dumped", "expected"),
+    [
+        (403, (), False, ("unknown", 2)),
+        (403, (), True, ("unknown", 2)),
+        (403, ("--node-group", "main:3:5"), False, ("ok", 0)),
+        (403, ("--no-autoscaler",), False, ("ok", 2)),
+        (404, (), False, ("ok", 2)),
+    ],
+)
+def test_a_managed_pool_may_have_a_minimum_if_the_status_is_forbidden(
+    api, capsys, tmp_path, status, options, is_dumped, expected
+):
+    api.lists["/api/v1/nodes"] = [node(name) for name in "abc"]
+    for manifest in api.lists["/api/v1/nodes"]:
+        manifest["metadata"].setdefault("labels", {})["cloud.google.com/gke-nodepool"] = "main"
+    api.lists[PODS], api.statuses[STATUS_PATH, 0], source = [pod("web", "a")], status, ("--kubeconfig", api.kubeconfig)
+    if is_dumped:
+        (tmp_path / "dump.json").write_text(run(capsys, "dump", *source).out)
+        source = "-f", tmp_path / "dump.json"
+    result = json.loads(run(capsys, "what_if", "scale-down", *source, *options, "-o", "json").out)
+    assert (result["verdict"], len(result["nodes_removed"])) == expected
 
 
 def test_an_older_kruise_is_read_in_its_version(api):

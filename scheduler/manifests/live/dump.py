@@ -47,11 +47,11 @@ def fetch_dump(
             for page in lists[resource].read_pages():
                 custom_lists.note_references(page)
         about = api.get("/version", {}, partial(progress, "Reading the version", len(resources), 0))
-        groups = fetch_node_groups(api, partial(progress, "Reading node groups", len(resources), 0))
+        groups, notices = fetch_node_groups(api, partial(progress, "Reading node groups", len(resources), 0))
         custom = custom_lists.fetch()
     api_versions = custom_lists.selector.list_served()
     statuses = {resource.name: listed.outcome for resource, listed in lists.items()}
-    coverage = Coverage(statuses, (REDACTED,) if redact else (), api_versions, format_now(), custom)
+    coverage = Coverage(statuses, (*notices, REDACTED) if redact else notices, api_versions, format_now(), custom)
     objects: Iterator[Manifest] = chain(_list_objects(lists.items(), redact), custom_lists.read_items())
     if redact:
         objects = map(partial(redact_manifest, keep=keep), objects)

@@ -127,14 +127,15 @@ def read_live(context: Context, reader: Reader) -> None:
                 except FileError as error:
                     raise Refused(f"The list of {resource.name} cannot be read: {error.fault.message}.") from None
         about = api.get("/version", {}, partial(reader.files.report_progress, "the version"))
-        reader.found.add_node_groups(fetch_node_groups(api, partial(reader.files.report_progress, "node groups")) or ())
+        groups, notices = fetch_node_groups(api, partial(reader.files.report_progress, "node groups"))
+        reader.found.add_node_groups(groups or ())
         custom = custom_lists.fetch(reader.limits.objects - reader.files.items)
     reader.read_reduced(custom_lists.read_items())
     if record := read_own_record(*about):
         reader.add_record("the server", record)
     else:
         reader.found.server_version = read_version(*about)
-        reader.coverage = Coverage(outcomes, (), custom_lists.selector.list_served(), format_now(), custom)
+        reader.coverage = Coverage(outcomes, notices, custom_lists.selector.list_served(), format_now(), custom)
     reader.report.warnings += reader.coverage.list_notices()
 
 

@@ -7,6 +7,7 @@ from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.autoscaling.review import assume_ready, assume_running, judge_status_age
 from scheduler.analysis.caveats.records import Caveat, Mention, instruct
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
+from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import NodeGroup, find_node_groups
 from scheduler.engine.autoscalers.cluster_autoscaler.plan import find_undercut_total
 from scheduler.engine.autoscalers.karpenter.instance_types import find_price
 from scheduler.engine.autoscalers.karpenter.machines import Machine
@@ -43,8 +44,8 @@ def list_rule_assumptions(rules: RemovalRules, selected: Collection[str]) -> Ite
     yield Caveat.assumption("no-headroom", text)
 
 
-def list_unknown_settings(rules: RemovalRules, removed: Collection[str]) -> Iterator[Caveat]:
-    """Yield the unknown settings that might keep one of the removed nodes."""
+def list_unknown_settings(rules: RemovalRules, removed: Collection[str], *, no_autoscaler: bool) -> Iterator[Caveat]:
+    """Yield the unknown settings that might keep one of the removed nodes. `no_autoscaler` is the user's option."""
     pools = {rules.machines[name].pool for name in removed if name in rules.machines}
     is_complete = is_hand_written(rules.state)
     if (unknown := sorted(pools - rules.specs.keys())) and is_complete:
@@ -55,8 +56,10 @@ def list_unknown_settings(rules: RemovalRules, removed: Collection[str]) -> Iter
         )
         yield Caveat.unknown("pools-missing", text)
     groups = {rules.groups[name] for name in removed if name in rules.groups}
-    unknown = sorted(group.key or "NAME" for group in groups if group.min_size is None)
-    if unknown and (is_complete or not any(group.name for group in groups)):
+    is_unread = not no_autoscaler and rules.state.settings.get_coverage().lacks_autoscaler_status
+    suspects = _list_unowned_groups(rules, removed) if is_unread else []
+    unknown = sorted(group.key or "NAME" for group in (*groups, *suspects) if group.min_size is None)
+    if unknown and not is_unread and (is_complete or not any(group.name for group in groups)):
         option = Mention("node_groups", f"{unknown[0]}:MIN:MAX")
         yield Caveat.not_checked("group-minimum", "the minimum sizes of node groups (", option, ")")
     elif unknown:
@@ -71,6 +74,12 @@ def list_unknown_settings(rules: RemovalRules, removed: Collection[str]) -> Iter
         yield Caveat.unknown(
             "autoscaler-flag", f"cluster-autoscaler may keep some for {list_some(names)}, which this answer leaves out."
         )
+
+
+def _list_unowned_groups(rules: RemovalRules, removed: Collection[str]) -> list[NodeGroup]:
+    """Return the managed pools that lose a node without a known autoscaler. The provider may run one unseen."""
+    names = set(removed).difference(rules.owners)
+    return [group for group in find_node_groups(rules.state) if any(node.name in names for node in group.nodes)]
 
 
 def _list_karpenter_assumptions(rules: RemovalRules, machines: Sequence[Machine]) -> Iterator[Caveat]:

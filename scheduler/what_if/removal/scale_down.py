@@ -91,7 +91,7 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> T
     mark_nodes(result, selected - candidates, "problem", "kept")
     mark_nodes(result, plan.warned | plan.undrainable, "problem", "warning")
     result.lower_bound, result.saving = lower_bound, _compute_saving(rules, plan)
-    unchecked = [*plan.caveats, *list_unknown_settings(rules, plan.nodes)]
+    unchecked = [*plan.caveats, *list_unknown_settings(rules, plan.nodes, no_autoscaler=question.no_autoscaler)]
     staying = set(question.nodes).difference(plan.nodes)
     doubted = {name for name in staying & candidates if has_only_doubts(state, nodes[name], rules.owners.get(name))}
     if question.nodes:

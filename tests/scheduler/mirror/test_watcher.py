@@ -85,6 +85,10 @@ def test_it_follows_the_autoscalers_status_but_not_its_clock_and_keeps_declared_
         with store.reading(mirror.pk) as state:
             return [group.max_size for group in state.settings.get_autoscaling().node_groups]
 
+    def is_unread():
+        with store.reading(mirror.pk) as state:
+            return state.settings.get_coverage().lacks_autoscaler_status
+
     def publish(status, code=None):
         api.documents[STATUS_PATH], api.statuses[STATUS_PATH, 0], asked = status, code, api.asked.count(STATUS_PATH)
         wait_until(lambda: api.asked.count(STATUS_PATH) > asked + 6)
@@ -106,6 +110,9 @@ def test_it_follows_the_autoscalers_status_but_not_its_clock_and_keeps_declared_
         wait_until(lambda: list_maximums() == [9, 5])
         publish({}, 404)
         wait_until(lambda: list_maximums() == [9])
+        assert not is_unread()
+        publish({}, 403)
+        wait_until(is_unread)
 
 
 @pytest.mark.slow
