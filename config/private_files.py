@@ -4,10 +4,11 @@ import fcntl
 import os
 import secrets
 import sqlite3
+import stat
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import IO, Any, BinaryIO
 
 from django.core.exceptions import ImproperlyConfigured
 
@@ -33,6 +34,14 @@ def _restrict_database(path: str) -> None:
         with suppress(OSError):
             if os.path.isfile(file) and (mode := os.stat(file).st_mode) & 0o077:
                 os.chmod(file, mode & PRIVATE)
+
+
+def restrict_output(stream: IO[Any]) -> None:
+    """Make the stream's file private if it is empty, as after a shell's `>`. A pipe or a log stays as it is."""
+    with suppress(OSError):  # no descriptor, another owner, or a file system without modes
+        status = os.fstat(stream.fileno())
+        if stat.S_ISREG(status.st_mode) and not status.st_size:
+            os.fchmod(stream.fileno(), status.st_mode & PRIVATE)
 
 
 def load_secret_key(file: Path) -> str:

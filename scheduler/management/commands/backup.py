@@ -7,6 +7,7 @@ from typing import Any
 
 from django.core.management.base import CommandError
 
+from config.private_files import restrict_output
 from scheduler.management.backups import STREAM, format_heads, get_database_file, save_backup, write_backup
 from scheduler.management.output import PodiumCommand
 from scheduler.management.progress import show_progress
@@ -26,6 +27,7 @@ class Command(PodiumCommand):
             raise CommandError("A backup is binary. Redirect standard output, or give a file name.")
         with show_progress(self.stderr) as progress:
             if name == STREAM:
+                restrict_output(sys.stdout)
                 write_backup(database, sys.stdout.buffer, progress, database.parent)
                 return
             heads = save_backup(database, Path(name), progress, overwrite=options["force"])

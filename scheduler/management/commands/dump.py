@@ -4,6 +4,7 @@ import sys
 from argparse import ArgumentParser
 from typing import Any
 
+from config.private_files import restrict_output
 from scheduler.analysis.caveats.coverage import describe_unread_custom
 from scheduler.engine.formatting import count
 from scheduler.management.offline import add_context_arguments
@@ -27,6 +28,8 @@ class Command(PodiumCommand):
 
     def handle(self, *args: Any, **options: Any) -> None:
         keep = read_kept_annotations(options)
+        if not options["redact"]:
+            restrict_output(self.stdout.file)
         try:
             context = find_context(options["kubeconfig"], options["context"])
             with show_progress(self.stderr) as progress:

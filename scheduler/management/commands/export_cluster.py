@@ -8,11 +8,13 @@ from typing import Any
 
 from django.core.management.base import CommandError
 
+from config.private_files import restrict_output
 from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.manifests.exports.export import cluster_objects
 from scheduler.manifests.exports.list_writer import write_json, write_yaml
 from scheduler.models import Cluster
+from scheduler.services.accounts.ownership import has_values_to_mask
 from scheduler.services.resources.coverage import describe_left_out, load_record
 from scheduler.services.writing.past import objects_at
 
@@ -30,6 +32,8 @@ class Command(PodiumCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["name"])
         objects, record = _objects(cluster, options["at"]), load_record(cluster, options["at"] or cluster.seq)
+        if has_values_to_mask(cluster):
+            restrict_output(self.stdout.file)
         if warning := describe_left_out(record):
             self.stderr.write(f"warning: {warning}")
         write = write_json if options["output"] == "json" else write_yaml

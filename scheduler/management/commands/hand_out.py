@@ -6,6 +6,7 @@ from typing import Any
 from django.contrib.auth.models import Group, User
 from django.core.management.base import CommandError
 
+from config.private_files import restrict_output
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count, list_some
 from scheduler.management.output import PodiumCommand
@@ -51,6 +52,7 @@ class Command(PodiumCommand):
         members = User.objects.filter(groups__name=group, is_active=True).order_by("username")
         if add:
             check_new_members(group, add)
+            restrict_output(self.stdout.file)
         elif not (is_mapped_group(group) or Group.objects.filter(name=group).exists()):
             raise CommandError(f'Group "{group}" not found. To create it, name its members with --add.')
         if unknown := set(replace) - {*add, *members.values_list("username", flat=True)}:

@@ -7,6 +7,7 @@ from typing import Any
 from django.contrib.auth.models import User
 from django.core.management.base import CommandError
 
+from config.private_files import restrict_output
 from scheduler.management.output import PodiumCommand
 from scheduler.models.access import ApiToken, is_login_overdue
 from scheduler.services.accounts.tokens import DEFAULT_DAYS, LOGIN_OVERDUE, create_api_token, revoke_tokens
@@ -38,6 +39,7 @@ class Command(PodiumCommand):
     def _create(self, user: User, name: str, days: int) -> None:
         if not user.is_active:
             raise CommandError(f'User "{user}" is deactivated.')
+        restrict_output(self.stdout.file)
         self.stdout.write(create_api_token(user, name, days)[1])
         if is_login_overdue(user):
             self.stderr.write(f"warning: {LOGIN_OVERDUE}", self.style.WARNING)
