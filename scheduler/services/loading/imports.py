@@ -324,7 +324,7 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
         (omitted if workload.omitted else idle).add(workload.title)
     return [
         *refused.notice("Objects that the API server would refuse", "They were not created."),
-        *idle.notice("Workloads without pods", "Step, or simulate them on the Workloads page."),
+        *idle.notice("Workloads without pods", "Step, or simulate them in the board's view Workloads."),
         *omitted.notice("Workloads whose pods are not in the input", "Import the pods too."),
     ]
 
