@@ -8,7 +8,9 @@ jobs:
     defaults: {run: {shell: bash}}
     steps:
       - uses: actions/checkout@v5
-      - run: pipx install "git+$PODIUM_URL"
+      - uses: actions/setup-python@v7
+        with: {python-version: "3.15"}
+      - run: pipx install --python python3.15 "git+$PODIUM_URL"
         env: {PODIUM_URL: "${{ vars.PODIUM_URL }}"}
       - name: Simulate the release
         env: {CONFIG: "${{ secrets.KUBECONFIG }}", KUBECONFIG: "${{ runner.temp }}/kubeconfig"}
