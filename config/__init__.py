@@ -4,7 +4,7 @@ import os
 lazy from typing import Any
 
 __all__ = ["celery_app"]
-__version__ = "0.10.0"
+__version__ = "0.11.0"
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
 
