@@ -96,3 +96,21 @@ def test_the_admin_says_if_a_forecast_takes_too_long(admin_client, monkeypatch):
     assert (
         "The simulation takes too long." in run_action(admin_client, Node, "drain", cluster.nodes.filter(name="a")).text
     )
+
+
+@pytest.mark.parametrize(
+    ("kind", "action", "verdict"),
+    [
+        ("Deployment", "drain", "unknown"),
+        ("Deployment", "delete", "ok"),
+        ("StatefulSet", "delete", "unknown"),
+        ("DaemonSet", "drain", "ok"),
+    ],
+)
+def test_a_node_that_goes_before_the_pods_exist_does_not_show_that_it_can_go(kind, action, verdict, admin_client):
+    web = workload(kind, "web", None if kind == "DaemonSet" else 2)
+    cluster = services.cluster_create("shop", [*NODES, web, budget("web", minAvailable=2)])
+    assert admin_client.post(f"/c/shop/nodes/a/{action}/").status_code == 302
+    cluster.refresh_from_db()
+    outcome = forecast_last(cluster).outcome
+    assert (outcome.verdict, "had no node yet" in outcome.text) == (verdict, verdict == "unknown")

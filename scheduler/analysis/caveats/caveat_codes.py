@@ -308,6 +308,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "unknown-edit": ({_UNKNOWN}, "The effect of an edit between the two states is in doubt."),
         "unsupported-version": ({_UNKNOWN}, "The version to compare with is not supported."),
         "unused-profile": ({_ASSUMED}, "The compared configuration and the pods name different profiles."),
+        "workloads-not-started": ({_UNKNOWN}, "An edit takes a node away before a workload's pods have a node."),
     },
 }
 """The levels and the meaning of each code, by the headings of the reference page."""

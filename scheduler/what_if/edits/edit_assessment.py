@@ -46,6 +46,7 @@ from scheduler.what_if.doubts.absent_kinds import judge_absent_kinds
 from scheduler.what_if.doubts.unchecked import judge_edited, judge_finalizers
 from scheduler.what_if.drains.drain import is_unreachable, judge_termination
 from scheduler.what_if.drains.drain_gaps import record_gaps
+from scheduler.what_if.edits.empty_nodes import judge_empty_nodes
 from scheduler.what_if.outages.budgets import mark_broken_budgets
 from scheduler.what_if.outages.outage import judge_deleted_nodes
 from scheduler.what_if.question import Release
@@ -170,6 +171,8 @@ class EditAssessment(Assessment):
         )
         finalizers = list(self._judge_finalizers())
         self.collect(self._judge_nodes(awaits_finalizer=bool(finalizers)))
+        deleted_nodes = (key[2] for key in self.deleted if key[0] == "Node")
+        self.collect(judge_empty_nodes(self, self.drained, {*self.lost, *deleted_nodes}))
         self.collect(self._judge_cuts())
         self.collect(caveat for caveat in judge_rollouts(self, release) if caveat.code != "validation")
         omissions = format_omissions(list_input_notices(run.before, release.objects))
