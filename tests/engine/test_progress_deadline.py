@@ -103,3 +103,14 @@ def test_an_imported_status_that_is_right_stays_and_scaling_begins_no_rollout(co
     world.run(30)
     assert world.status("Deployment", "web")["availableReplicas"] < 20
     assert not has_failed(world.simulation)
+
+
+def test_the_deadline_of_a_recreation_counts_from_when_the_old_pods_are_gone():
+    world, strategy = World(nodes=1, grace_periods=True), {"type": "Recreate"}
+    world.add("Deployment", build_web("1", strategy=strategy))
+    world.run(5)
+    world.update("Deployment", build_web(strategy=strategy))
+    world.run(30 + 19)
+    assert not has_failed(world.simulation)
+    world.run(4)
+    assert has_failed(world.simulation)

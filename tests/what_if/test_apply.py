@@ -63,8 +63,9 @@ def test_kubectl_apply_keeps_what_others_added():
     assert ask([*zoned_nodes(), *running(live, "a1")], "apply", [deployment("web", 5)]).verdict == "ok"
 
 
-@pytest.mark.parametrize(("fields", "verdict"), [(rolling(1, 0), "fails"), (rolling(1, 1), "ok")])
+@pytest.mark.parametrize(("fields", "verdict"), [(rolling(1, 0), "fails"), (rolling(1, 1), "unknown")])
 def test_a_quota_can_block_the_surge(fields, verdict):
+    """The second rollout finishes, but its ReplicaSet's backoff grows beyond the progress deadline."""
     objects = [*full_node(), node("n2"), quota({"requests.cpu": "4"})]
     result = ask(objects, "apply", [deployment("web", 4, image="app:2", fields=fields)])
     assert result.verdict == verdict

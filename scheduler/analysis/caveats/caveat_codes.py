@@ -156,6 +156,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
             {_BLOCKER, _UNKNOWN},
             "A pod needs a ConfigMap, Secret, key or ServiceAccount that is or may be missing.",
         ),
+        "progress-deadline": ({_BLOCKER, _UNKNOWN}, "A rollout exceeds, or may exceed, its progress deadline."),
         "readiness-gate": ({_UNKNOWN}, "No pod in the cluster has passed a workload's readiness gate."),
         "ready-dip": ({_BLOCKER}, "A workload keeps fewer ready pods than its strategy asks for."),
         "references-exist": ({_ASSUMED}, "ConfigMaps and Secrets outside the release are assumed to exist."),

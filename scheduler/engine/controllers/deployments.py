@@ -36,6 +36,7 @@ from scheduler.engine.workloads.deployment_conditions import (
     DEADLINE_EXCEEDED,
     UPDATED,
     plan_conditions,
+    read_completed_set,
     read_conditions,
     set_reason,
 )
@@ -68,6 +69,10 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
         _prune_replica_sets(state, sets, pods, name, limit)
     status, wait_us = _count_pods(pods, name, spec.min_ready_seconds or 0, state.now_us)
     start = "" if sets is earlier_sets else _name_start(earlier_sets.get(name), sets.get(name))
+    strategy = spec.strategy or {}
+    if strategy.get("type") == "Recreate" and read_completed_set(workload.status) in sets.keys() - {name}:
+        # A real controller reports the rollout, and so starts its deadline, only once the old pods are gone.
+        start = "" if _is_recreate_blocked(strategy, pods, name) else start or UPDATED
     if conditions := plan_conditions(workload, status, name if name in sets else "", start, state.now_us):
         status["conditions"] = conditions
     write_counts(state, key, status)

@@ -39,6 +39,13 @@ def is_past_deadline(status: object) -> bool:
     return read_conditions(status).get("Progressing", {}).get("reason") == DEADLINE_EXCEEDED
 
 
+def read_completed_set(status: object) -> str:
+    """Return the name of the ReplicaSet whose rollout a status reports as complete, or ""."""
+    progress = read_conditions(status).get("Progressing", {})
+    quoted = str(progress.get("message")).partition('"')[2].partition('"')[0]
+    return quoted if progress.get("reason") == _COMPLETE else ""
+
+
 def find_deadline_us(deployment: Workload) -> int | None:
     """Return when the rollout fails unless it makes progress, or None if none is under way."""
     progress = read_conditions(deployment.status).get("Progressing", {})
@@ -46,10 +53,13 @@ def find_deadline_us(deployment: Workload) -> int | None:
         return None
     if (since_us := parse_time(progress.get("lastUpdateTime"))) is None:
         return None
-    stated = deployment.spec.progress_deadline_seconds
-    seconds = max(stated, 0) if isinstance(stated, int) else DEFAULT_DEADLINE_SECONDS
-    due_us = since_us + (seconds + 1) * SECOND_US  # the stored time has lost its fraction
+    due_us = since_us + (get_deadline_seconds(deployment) + 1) * SECOND_US  # the stored time has lost its fraction
     return due_us if due_us <= LATEST_US else None
+
+
+def get_deadline_seconds(deployment: Workload) -> int:
+    stated = deployment.spec.progress_deadline_seconds
+    return max(stated, 0) if isinstance(stated, int) else DEFAULT_DEADLINE_SECONDS
 
 
 def _has_deadline(deployment: Workload) -> bool:

@@ -15,15 +15,13 @@ from scheduler.analysis.lives.readiness import ReadyChange
 from scheduler.analysis.workloads.availability import measure_budget
 from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, Workload
-from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.state.disruption import PodIndex, is_ready
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.validation.templates import TemplateSpec
 from scheduler.what_if.result import WorkloadResult
 from scheduler.what_if.verdicts.assessment import Assessment
-from scheduler.what_if.verdicts.known_failures import get_pod_spec
+from scheduler.what_if.verdicts.known_failures import read_probe_delay_seconds
 
 _QUICK_STOP_US = 5 * SECOND_US
 """How soon a node is empty if its containers handle SIGTERM."""
@@ -106,10 +104,7 @@ def _is_kept_up(state: SimulationState, api: EvictionApi, index: PodIndex, ready
 def _estimate_start_us(workload: KubernetesObject | None, ready: Sequence[Pod]) -> int:
     """Return how long a new pod needs: as long as the quickest of these did, and at least its probes' delay."""
     seen_us = min((took_us for took_us in map(_measure_start_us, ready) if took_us is not None), default=None)
-    spec = read_field(get_pod_spec(workload) if isinstance(workload, Workload) else {}, TemplateSpec, TemplateSpec())
-    containers = (*spec.init_containers, *spec.containers)
-    probes = (probe for container in containers for probe in (container.startup_probe, container.readiness_probe))
-    delay_us = max((probe.initial_delay_seconds for probe in probes if probe), default=0) * SECOND_US
+    delay_us = read_probe_delay_seconds(workload) * SECOND_US if isinstance(workload, Workload) else 0
     return max(_UNSEEN_START_US if seen_us is None else seen_us, delay_us)
 
 

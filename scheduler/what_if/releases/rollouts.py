@@ -26,6 +26,7 @@ from scheduler.what_if.doubts.unchecked import judge_later_effects
 from scheduler.what_if.doubts.unknowns import judge_new_webhook, judge_obstacle
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.checks import judge_release
+from scheduler.what_if.releases.deadlines import judge_deadlines
 from scheduler.what_if.releases.stale_pods import explain_stale_pods
 from scheduler.what_if.releases.starts import explain_defect
 from scheduler.what_if.releases.tools import Tool
@@ -61,6 +62,8 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
                 else:
                     defect = explain_defect(workload) if any(map(awaits_image, summary.pods)) else None
                     assessment.failures[key] = defect or Failure.join("The rollout does not finish.", cause)
+        if key not in assessment.failures:
+            yield from judge_deadlines(assessment.run, summary)
     yield from judge_release(assessment, release, tool or Tool())
     for key in assessment.required:
         for rescaling in find_rescalings(before, state, key) if before.cluster.get(*key) else ():

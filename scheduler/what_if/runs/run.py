@@ -78,6 +78,7 @@ from scheduler.engine.values.draw import draw
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.volumes.claims import iter_claim_names
 from scheduler.what_if.runs.assumptions import WHAT_IF, Assumptions
+from scheduler.what_if.runs.stalls import Stalls
 from scheduler.what_if.verdicts.known_failures import KnownFailures
 
 Progress = Callable[[str, int, int], None]
@@ -173,6 +174,7 @@ class Run(SettlingRun):
         self.shared_claims: dict[tuple[str, str], str] = {}
         self.readiness = Readiness(simulation, simulation.pod, partial(_find_pod_owner, self.after, simulation))
         self.follows_readiness = False
+        self.stalls = Stalls()
         self.has_joined_drains = False
         self.decide: Decide | None = None
         self.awaits_replicas = True
@@ -497,6 +499,8 @@ class Run(SettlingRun):
                     self._note_bound(key, event)
                 case ObjectPatched() if termination := read_termination(payload.patch):
                     self._note_terminating(payload, event, *termination)
+                case ObjectPatched(object_kind="Deployment"):
+                    self.stalls.observe(self.after, payload, event.at_us)
                 case DrainContinued():
                     self._end_drain_wait(event.at_us)
                 case EventRecorded() if payload.reason == SWITCHOVER:

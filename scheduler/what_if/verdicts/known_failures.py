@@ -92,6 +92,14 @@ def get_pod_spec(workload: Workload) -> Manifest:
     return read_field(copy_without_nulls(workload.spec.template or {}).get("spec"), Manifest, {})
 
 
+def read_probe_delay_seconds(workload: Workload) -> int:
+    """Return the longest `initialDelaySeconds` of the probes that a new pod must pass to be ready."""
+    spec = read_field(get_pod_spec(workload), TemplateSpec, TemplateSpec())
+    containers = (*spec.init_containers, *spec.containers)
+    probes = (probe for container in containers for probe in (container.startup_probe, container.readiness_probe))
+    return max((probe.initial_delay_seconds for probe in probes if probe), default=0)
+
+
 def _is_failing(pod: Pod) -> bool:
     status = pod.status
     return bool(status and (status.container_statuses or status.init_container_statuses) and _list_failures(pod))
