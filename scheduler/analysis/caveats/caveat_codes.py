@@ -171,6 +171,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "blue-green": ({_ASSUMED}, "Old pods stay until all new ones run."),
         "gitops": ({_UNKNOWN}, "A GitOps resource or its source changes manifests that Podium does not have."),
         "invalid-template": ({_UNKNOWN}, "Podium cannot build a custom resource's pods."),
+        "job-completes": ({_ASSUMED}, "A Job of a JobSet fits, and completes before those that depend on it start."),
         "operator-keeps-pods": ({_ASSUMED}, "Running pods stay, and only later ones get the change."),
         "operator-pods": ({_ASSUMED}, "An operator replaces a deleted pod with a copy."),
         "operator-rollout": ({_ASSUMED}, "An operator accepts the change, and creates or replaces pods."),

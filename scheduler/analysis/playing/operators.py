@@ -246,7 +246,9 @@ def plan_unapplied(state: SimulationState) -> Iterator[tuple[Manifest, list[Mani
         demand = relax_demand(resource, demand, [Running() for _ in found])
         try:
             absent = [group for group, running in zip(demand.groups, found, strict=True) if not running]
-            stand_ins = [build_stand_in(state, resource, group) for group in absent if group.replicas]
+            stand_ins = [
+                build_stand_in(state, resource, group) for group in absent if group.replicas and not group.after
+            ]
             gaps = list_gaps(state, resource, demand)
         except Invalid as error:
             gaps = [f"its pod template ({error})"]

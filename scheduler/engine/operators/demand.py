@@ -1,5 +1,6 @@
 """Reads what a custom resource asks for, by its entry in the operator table or else by searching it."""
 
+from dataclasses import replace
 from typing import Any
 
 import msgspec
@@ -33,7 +34,7 @@ def read_demand(manifest: Manifest, related: Manifest | None = None) -> Demand:
     operator = get_operator(manifest)
     if operator is None or operator.pods is None:
         return Discovery(manifest).demand
-    scope, groups = manifest | {"related": related}, []
+    scope, groups = manifest | {"related": related}, list[PodGroup]()
     gaps = [_describe_condition(condition) for condition in operator.unsimulated if is_true(condition, scope)]
     gaps += find_unread_settings(operator, manifest) if operator.pods else ()
     for pods in operator.pods:
@@ -44,7 +45,8 @@ def read_demand(manifest: Manifest, related: Manifest | None = None) -> Demand:
         for rendered in rendered_groups:
             gaps += [str(gap["name"]) for gap in rendered.get("gaps", ())]
             try:
-                groups.append(_build_group(operator, pods, rendered, str(manifest["metadata"].get("name"))))
+                group = _build_group(operator, pods, rendered, str(manifest["metadata"].get("name")))
+                groups.append(replace(group, after=_find_awaited(rendered, groups)))
             except ValueError as error:
                 gaps.append(str(error))
     return Demand(groups, list(dict.fromkeys(gaps)))
@@ -127,6 +129,15 @@ def _build_group(operator: Operator, pods: Pods, rendered: Manifest, resource_na
         is_autoscaled=pods.is_autoscaled,
         version_label=pods.version_label,
     )
+
+
+def _find_awaited(rendered: Manifest, earlier: list[PodGroup]) -> frozenset[str]:
+    """Return the names of the earlier groups that must complete before this one starts, also through others."""
+    dependencies = read_field(rendered.get("dependsOn"), list[Manifest], [])
+    statuses = {str(found.get("name")): found.get("status") for found in dependencies}
+    needed = [group for group in earlier if group.name in statuses]
+    completed = frozenset(group.name for group in needed if statuses[group.name] == "Complete")
+    return completed.union(*(group.after for group in needed))
 
 
 def _count_group(pods: Pods, rendered: Manifest) -> int:

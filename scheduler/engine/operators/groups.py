@@ -19,6 +19,7 @@ class PodGroup:
 
     `labels` identify its running pods. With `is_only`, so does being owned by the resource. `is_exact`: the operator
     adds nothing to the template that admission looks at. If its `version_label` changes, all old pods stop first.
+    It starts only once the groups of Jobs that `after` names have completed.
     """
 
     name: str
@@ -32,6 +33,7 @@ class PodGroup:
     is_exact: bool = False
     is_autoscaled: bool = False
     version_label: str = ""
+    after: frozenset[str] = frozenset()
 
     @property
     def starts_beside_old(self) -> bool:

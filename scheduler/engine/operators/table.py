@@ -63,6 +63,7 @@ class Pods(_Conditional, frozen=True):
     gaps: list[Gap] = []
     node_requirements: list[Call] = []
     version_label: str = ""
+    depends_on: list[Call] = []
 
 
 class Related(_Entry, frozen=True):

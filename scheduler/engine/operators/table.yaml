@@ -566,6 +566,7 @@
     perReplica: $item.template.spec.parallelism
     labels: {jobset.sigs.k8s.io/jobset-name: $metadata.name, jobset.sigs.k8s.io/replicatedjob-name: $item.name}
     template: $item.template.spec.template
+    dependsOn: [{each: item.dependsOn, name: "{metadata.name}-{item.name}", status: $item.status}]
     update: [{type: Unknown}]
 
 - group: serving.knative.dev

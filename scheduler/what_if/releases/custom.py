@@ -34,20 +34,45 @@ from scheduler.what_if.verdicts.assessment import Assessment
 _FLUX_SOURCES = "source.toolkit.fluxcd.io/"
 
 
-def apply_custom_resources(assessment: Assessment, release: Release, *, keeps_values: bool = False) -> None:
+def apply_custom_resources(assessment: Assessment, release: Release, *, keeps_values: bool = False) -> list[Rollout]:
     """Do what the operators of the release's custom resources would. Call it after the other objects are applied.
 
     With `keeps_values`, masked values are taken to equal those of the release.
+    Return the rollouts, for `start_waiting_groups`.
     """
     run = assessment.run
     rollouts = _Resources(assessment, release, keeps_values).plan()
     for rollout in rollouts:
-        rollout.start()
+        if not rollout.is_waiting:
+            rollout.start()
     _store_resources(assessment, release, rollouts)
     run.check_demand(summarize_workload(run.after, key) for key in assessment.required if key[0] in MANAGED)
     for rollout in rollouts:
         rollout.replace_pods()
     assessment.collect(_judge_objects(assessment, release))
+    return rollouts
+
+
+def start_waiting_groups(assessment: Assessment, rollouts: list[Rollout]) -> None:
+    """Start each group that waits for other Jobs, after completing those. Call it once the run has settled.
+
+    A Job that lacks a ready pod does not complete, and is then what the release fails at.
+    """
+    run = assessment.run
+    while not run.is_exhausted:
+        turns = ((rollout, _list_awaited(rollout, rollouts)) for rollout in rollouts if rollout.is_waiting)
+        if not (due := [(rollout, awaited) for rollout, awaited in turns if all(job.can_complete for job in awaited)]):
+            return
+        for rollout, awaited in due:
+            for job in awaited:
+                job.complete()
+            rollout.start()
+        run.check_demand(summarize_workload(run.after, key) for key in assessment.required if key[0] in MANAGED)
+        run.settle()
+
+
+def _list_awaited(waiting: Rollout, rollouts: list[Rollout]) -> list[Rollout]:
+    return [other for other in rollouts if other.group.name in waiting.group.after and other.key == waiting.key]
 
 
 def _store_resources(assessment: Assessment, release: Release, rollouts: list[Rollout]) -> None:
@@ -171,6 +196,9 @@ class _Resources:
             return []
         if not is_known and not any(running) and operators.owns_pods(state, key):
             demand, running, gaps = Demand(), [], [*gaps, "it owns pods"]
+        is_under_way = any(running) and any(group.after for group in demand.groups)
+        if is_under_way:  # a group without pods may have completed, or be yet to start
+            gaps.append("the order of its remaining Jobs")
         if gaps and is_changed:
             assessment.add(operators.judge_gaps(resource, gaps).attribute(key))
         if key[0] == VERTICAL and is_resizing(autoscaler := decode(VERTICAL, resource)):
@@ -194,6 +222,8 @@ class _Resources:
         )
         rollouts = []
         for group, found in zip(demand.groups, running, strict=True):
+            if is_under_way and (group.after or not found):
+                continue
             replicas = max(group.replicas, found.replicas) if group.is_autoscaled else group.replicas
             if group.is_only:
                 predicted = predict_replicas(assessment, key, replicas, self._release, is_changed=is_changed)

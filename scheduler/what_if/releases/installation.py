@@ -24,10 +24,11 @@ from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.autoscaling import apply_autoscalers, autoscale, count_autoscaled, list_scaled
 from scheduler.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
-from scheduler.what_if.releases.custom import apply_custom_resources
+from scheduler.what_if.releases.custom import apply_custom_resources, start_waiting_groups
 from scheduler.what_if.releases.dips import RECREATED, REPLICAS_CUT, describe_cut
 from scheduler.what_if.releases.rollouts import judge_rollouts
 from scheduler.what_if.releases.server_answers import add_injected, get_injected, record_server_answers
+from scheduler.what_if.releases.stand_ins import Rollout
 from scheduler.what_if.releases.tool_checks import (
     check_takeover,
     judge_leftover_hook,
@@ -61,6 +62,7 @@ class Installation:
         self._assumed = {*assumed, *([Guess.WHOLE_RELEASE] if question.release_scope == "whole" else [])}
         self._methods: dict[str, None] = {}
         self._is_stopped = False
+        self._rollouts: list[Rollout] = []
         self._cuts: dict[ObjectKey, int] = {}
         self.dip_causes: dict[ObjectKey, tuple[str, str]] = {}
         self.scaled_to_zero: set[ObjectKey] = set()  # on purpose, although one pod of each is tried
@@ -75,7 +77,8 @@ class Installation:
             return
         self._apply_all(regular)
         apply_autoscalers(assessment, release)
-        apply_custom_resources(assessment, release, keeps_values=Guess.CHANGED_VALUES not in self._assumed)
+        keeps_values = Guess.CHANGED_VALUES not in self._assumed
+        self._rollouts = apply_custom_resources(assessment, release, keeps_values=keeps_values)
         if Guess.WHOLE_RELEASE in self._assumed:
             self._remove_missing()
         self._run.check_demand(
@@ -85,9 +88,10 @@ class Installation:
         assessment.collect(list_tool_assumptions(release, self._tool, self._methods))
 
     def finish(self) -> None:
-        """Run the last hooks, and check that the rollouts have finished."""
+        """Run the last hooks and the Jobs that wait for others, and check that the rollouts have finished."""
         if not self._is_stopped:
             self._run_hooks("post")
+        start_waiting_groups(self._assessment, self._rollouts)
         self._assessment.collect(judge_rollouts(self._assessment, self._release, self._tool))
         has_grown = any(not self._run.before.cluster.get("Node", "", name) for name in self._run.bound.values())
         if has_grown and any(other["metadata"].get("name") == PRIORITY_CONFIG_MAP for other in self._release.others):

@@ -10,6 +10,7 @@ from scheduler.analysis.playing import operators
 from scheduler.analysis.workloads.desired import FINAL_REPLICAS, SUPERSEDES, is_stand_in
 from scheduler.analysis.workloads.summaries import Obstacle, summarize_workload
 from scheduler.engine.admission.admission import admit
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.creation import admit_pod, build_admission_context
 from scheduler.engine.errors import Invalid
@@ -24,6 +25,7 @@ from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.stopping import never_stops
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.what_if.releases.reviews import review_object
 from scheduler.what_if.result import Status
 from scheduler.what_if.verdicts.assessment import Assessment, explain_obstacle
 
@@ -48,13 +50,45 @@ class Rollout:
     keeps_values: bool = False
     _replaces_pods: bool = False
     _canary: ObjectKey | None = None
+    _is_started: bool = False
+    _created: ObjectKey | None = None
 
     @property
     def key(self) -> ObjectKey:
         return identify_manifest(self.resource)
 
+    @property
+    def is_waiting(self) -> bool:
+        """Whether it has yet to start, because other groups must complete first."""
+        return bool(self.group.after) and not self._is_started
+
+    @property
+    def can_complete(self) -> bool:
+        """Whether it has started, and all the pods that it has created are ready or have completed."""
+        if self._created is None:
+            return self._is_started
+        return summarize_workload(self.assessment.run.after, self._created).ready >= self.group.replicas
+
+    def complete(self) -> None:
+        """Remove the group's new Job as if it had completed, so that its room is free."""
+        assessment, run, key = self.assessment, self.assessment.run, self._created
+        if key is None:
+            return
+        try:
+            for pod in summarize_workload(run.after, key).pods[:1]:  # it is gone before pods are reviewed
+                manifest = {"apiVersion": "v1", "kind": "Pod", **reset_pod(msgspec.to_builtins(pod))}
+                review_object(assessment, self.key, Request(manifest))
+        except Invalid as error:
+            assessment.add(Caveat.blocker("admission", self.key, "The API server refuses its pods", f": {error}."))
+        run.change("delete", key, {"grace_seconds": 0})
+        self._created = None
+        del assessment.required[key]
+        text = f"Its Job {self.group.name} fits, and is assumed to complete before those that depend on it start."
+        assessment.add(Caveat.assumption("job-completes", text).attribute(self.key))
+
     def start(self) -> None:
         """Create or update the group's workloads. Nothing is scheduled yet."""
+        self._is_started = True
         try:
             operators.complete_template(self.assessment.run.after, self.key[1], self.group)
             self._start()
@@ -137,7 +171,7 @@ class Rollout:
                 return
             self.group = replace(group, update=Update(type="Recreate"))  # the least room that any rollout needs
         if not running:
-            self._create(group, "created")
+            self._created = self._create(group, "created")
         elif restarts and update and update.steps and group.kind == "Deployment":
             self._canary = self._create(replace(group, replicas=0), "updated", supersedes=True)
         elif restarts and group.starts_beside_old:
