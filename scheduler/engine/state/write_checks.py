@@ -17,6 +17,7 @@ from scheduler.engine.objects import Node, Pod, PriorityClass, RuntimeClass, key
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.nodes import is_linux
+from scheduler.engine.state.admin_access import validate_admin_access
 from scheduler.engine.state.claim_resizes import validate_claim_update
 from scheduler.engine.state.definitions import validate_definition_write
 from scheduler.engine.state.dependencies import check_dependencies
@@ -49,6 +50,8 @@ def list_creation_errors(
         return list(_validate_new_pod(state, manifest, is_complete=is_served and is_hand_written(state)))
     if kind == "Job" and not is_validated:
         return list(validate_uid_labels({}, manifest))
+    if not is_validated and (errors := list(validate_admin_access(state, kind, manifest))):
+        return errors
     if kind == "Service" and name[0].isdigit() and not (is_validated or state.settings.behavior.relaxed_service_names):
         return [invalid_value("metadata.name", name, "a DNS-1035 label must start with a letter")]
     return list(_find_conflicts(state, kind, {}, manifest, is_served, is_validated))

@@ -22,6 +22,7 @@ from scheduler.engine.objects.pool_labels import POOL_LABELS
 from scheduler.engine.objects.providers import COMPUTE_TYPE, PROVIDERS, ZONE_LABELS
 from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
+from scheduler.engine.state.admin_access import ADMIN_ACCESS_LABEL
 from scheduler.engine.state.do_not_disrupt import DO_NOT_DISRUPT
 from scheduler.engine.state.unavailable_budgets import RELATED_BUDGET, TOTAL_REPLICAS, UNAVAILABLE_PREFIX
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
@@ -226,7 +227,7 @@ WELL_KNOWN_KEYS = frozenset().union(
     zones.LABELS,
     POD_SECURITY_KEYS,
     (HASH, REVISION_HASH, POD_INDEX, RESERVED_LABEL, REVISION_LABEL, INSTANCE_ID, SPECIFIED_DELETE),
-    (INDEX_LABEL, TEMPLATE_GENERATION),
+    (INDEX_LABEL, TEMPLATE_GENERATION, ADMIN_ACCESS_LABEL),
     _words("app kubernetes.io/os kubernetes.io/arch nvidia.com/gpu CriticalAddonsOnly"),
     _words("name instance component version part-of managed-by", "app.kubernetes.io/"),
     _words("control-plane master worker", "node-role.kubernetes.io/"),

@@ -21,6 +21,8 @@ from scheduler.engine.objects.hooks import (
     list_sync_hooks,
 )
 from scheduler.engine.objects.patch import build_merge_patch
+from scheduler.engine.state.admin_access import validate_admin_access
+from scheduler.engine.state.listing import is_hand_written, is_missing
 from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
 from scheduler.engine.validation.equivalence import are_equivalent
@@ -96,7 +98,8 @@ def check_namespace(assessment: Assessment, key: ObjectKey) -> None:
 def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest, *, is_answer: bool = False) -> None:
     """Raise `Invalid` if the API server would refuse to create the object. With `is_answer`, a dry run returned it."""
     state, is_validated = assessment.run.after, is_answer or key in assessment.server_judged
-    _raise_errors(list_creation_errors(state, key[0], admitted, is_validated=is_validated))
+    errors = list_creation_errors(state, key[0], admitted, is_validated=is_validated)
+    _raise_errors(_doubt_admin_access(assessment, key, admitted, errors))
     if key[0] == "Service" and not is_validated:
         assessment.collect(judge_addresses(state, key, {}, admitted))
     if key[0] == "StatefulSet" and len(key[2]) > _MAX_SET_NAME:
@@ -137,6 +140,17 @@ def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Man
     else:
         return True
     return False
+
+
+def _doubt_admin_access(assessment: Assessment, key: ObjectKey, new: Manifest, errors: list[Invalid]) -> list[Invalid]:
+    """Return the certain errors, and add an unknown for one that rests on a namespace which the input omits."""
+    before, home = assessment.run.before, ("Namespace", "", key[1])
+    if not errors or before.cluster.get(*home) or is_missing(before, *home) or is_hand_written(before):
+        return errors
+    doubted = set(map(str, validate_admin_access(assessment.run.after, key[0], new))) & set(map(str, errors))
+    for text in doubted:
+        assessment.add(Caveat.about("admission", key, f"Its namespace is not in the input, and may refuse it: {text}."))
+    return [error for error in errors if str(error) not in doubted]
 
 
 def _raise_errors(errors: list[Invalid]) -> None:
