@@ -111,6 +111,7 @@ class Behavior(msgspec.Struct, frozen=True):
     copies_topology_labels: bool = False
     refuses_infeasible_resizes: bool = False
     resizes_init_containers: bool = False
+    resizes_pods: bool = False
 
     @property
     def minor_version(self) -> str:
@@ -138,6 +139,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
     },
     (33, 0): {
         "pop_from_backoff": True,
+        "resizes_pods": True,
         "async_preemption": True,
         "ended_nominations_wake": True,
         "legacy_volume_affinity_message": False,

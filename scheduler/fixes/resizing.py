@@ -16,11 +16,8 @@ from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.requests import CPU, MEMORY
-from scheduler.engine.versions import parse_version
 from scheduler.fixes.queue_pruning import fits_anywhere
 
-FIRST_MINOR_VERSION = 33
-"""The version since which InPlacePodVerticalScaling is on by default."""
 _RESIZABLE = {("requests", CPU), ("requests", MEMORY)}
 
 
@@ -32,8 +29,7 @@ def list_pods_to_resize(state: Simulation, key: ObjectKey, pod: Pod, puts: Seque
     if key[0] != "Deployment" or not pod.node_name or any(put.path[-2:] not in _RESIZABLE for put in puts):
         return []
     node = state.cluster.get("Node", "", pod.node_name)
-    can_resize = parse_version(state.settings.behavior.version)[0] >= FIRST_MINOR_VERSION
-    is_supported = can_resize and isinstance(node, Node) and is_linux(node)
+    is_supported = state.settings.behavior.resizes_pods and isinstance(node, Node) and is_linux(node)
     is_rolling = get_path(state.get_manifest(key), ("spec", "strategy", "type")) != "Recreate"
     if not is_supported or not is_rolling or is_guaranteed(pod):
         return []

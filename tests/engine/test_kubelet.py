@@ -279,3 +279,10 @@ def test_a_new_api_server_refuses_a_resize_beyond_the_node(version, cpu, is_refu
     errors = list(map(str, list_update_errors(state, "Pod", old, new, is_resize=True)))
     refusal = "node didn't have enough allocatable resources: cpu, requested: 5000, allocatable: 4000"
     assert errors == [refusal] * is_refused
+
+
+@pytest.mark.parametrize(("version", "is_refused"), [("1.17", True), ("1.31.4", True), ("1.32", True), ("1.33", False)])
+def test_a_resize_needs_1_33(version, is_refused):
+    state = build_full_world(version).simulation
+    old, new = (build_pod("a", amount, nodeName="n0") for amount in ("1", "500m"))
+    assert bool(list_update_errors(state, "Pod", old, new, is_resize=True)) == is_refused

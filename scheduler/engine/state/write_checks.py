@@ -18,6 +18,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.nodes import is_linux
 from scheduler.engine.state.admin_access import validate_admin_access
+from scheduler.engine.state.allocations import read_allocations
 from scheduler.engine.state.claim_resizes import validate_claim_update
 from scheduler.engine.state.definitions import validate_definition_write
 from scheduler.engine.state.dependencies import check_dependencies
@@ -68,6 +69,8 @@ def list_update_errors(
     is_resize: bool = False,
 ) -> list[Invalid]:
     """Return why the API server would refuse to replace `old` by `new`. A field that `new` lacks is being removed."""
+    if is_resize and not is_validated and not _has_resizes(state, old):
+        return [forbidden("spec", "a pod's resources cannot change before Kubernetes 1.33. Replace the pod instead")]
     gated = new if is_validated else _apply_gates(state, kind, old, new)
     if not is_validated and (errors := list_change_errors(kind, old, gated, is_resize=is_resize)):
         return errors
@@ -80,6 +83,12 @@ def list_update_errors(
     if kind == "PersistentVolumeClaim":
         return list(validate_claim_update(state, old, new, is_complete=is_served and is_hand_written(state)))
     return list(_find_conflicts(state, kind, old, complete_update(kind, old, new), is_served, is_validated))
+
+
+def _has_resizes(state: SimulationState, old: Manifest) -> bool:
+    """Return whether the pod can be resized: by default, or because its status shows that the feature gate is on."""
+    pod = state.cluster.get(*key_of("Pod", old))
+    return state.settings.behavior.resizes_pods or (isinstance(pod, Pod) and bool(read_allocations(pod)))
 
 
 def _validate_resize(state: SimulationState, old: Manifest, new: Manifest) -> Iterator[Invalid]:
