@@ -89,3 +89,31 @@ def test_an_update_is_judged_in_the_version_of_the_release(old, new, verdict):
     applied = {"kubectl.kubernetes.io/last-applied-configuration": '{"spec": {"replicas": 3}}'}
     live = running(merge_patch(old, {"metadata": {"annotations": applied}}), "n1", "n1", "n1")
     assert ask([node("n1"), *live], "apply", [new]).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("stored", "sent", "name", "verdict"),
+    [
+        (ALPHA, ALPHA, "web-0", "ok"),
+        (ALPHA, ALPHA, "absent", "fails"),
+        (ALPHA, ALPHA, "other-0", "fails"),
+        (BETA, ALPHA, "absent", "fails"),
+        (ALPHA, BETA, "absent", "ok"),
+        (BETA, BETA, "absent", "ok"),
+    ],
+)
+def test_only_v1alpha1_must_name_its_own_pods_to_delete(stored, sent, name, verdict):
+    objects = [
+        node("a", cpu=9),
+        *running(build(*stored, {}), *"aaa"),
+        *running(workload("StatefulSet", "other", 1), "a"),
+    ]
+    assert ask(objects, "apply", [build(*sent, {"scaleStrategy": {"podsToDelete": [name]}})]).verdict == verdict
+
+
+def test_a_pod_to_delete_that_the_input_omits_is_unknown():
+    served = {"uid": "0a1b2c3d-0000-4000-8000-000000000000", "creationTimestamp": "2026-01-01T00:00:00Z"}
+    objects = [node("a"), merge_patch(build(*ALPHA, {}), {"metadata": served})]
+    result = ask(objects, "apply", [build(*ALPHA, {"scaleStrategy": {"podsToDelete": ["web-x7k2p"]}})])
+    assert result.verdict == "unknown"
+    assert any("web-x7k2p" in text for text in result.unknowns)

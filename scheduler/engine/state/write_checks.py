@@ -23,6 +23,7 @@ from scheduler.engine.state.claim_resizes import validate_claim_update
 from scheduler.engine.state.definitions import validate_definition_write
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.listing import is_hand_written, is_listed
+from scheduler.engine.state.pods_to_delete import validate_pods_to_delete
 from scheduler.engine.state.resizes import list_oversized
 from scheduler.engine.state.service_addresses import validate_addresses
 from scheduler.engine.state.state import SimulationState
@@ -137,6 +138,8 @@ def _find_conflicts(
         yield from validate_addresses(state, old, new, is_served=is_served, is_validated=is_validated)
     elif kind == "StatefulSet" and not is_validated and _has_max_unavailable(state, old):
         yield from gated_fields.validate_max_unavailable(old, new)
+    elif kind == "CloneSet" and not is_validated:
+        yield from validate_pods_to_delete(state, old, new)
     elif kind == DEFINITION and is_served:  # what-if keeps only a part of one
         yield from validate_definition_write(state, old, new)
     elif kind == "PriorityClass" and new.get("globalDefault") and not old.get("globalDefault"):

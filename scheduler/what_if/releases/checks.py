@@ -23,6 +23,7 @@ from scheduler.engine.objects.hooks import (
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.state.admin_access import validate_admin_access
 from scheduler.engine.state.listing import is_hand_written, is_missing
+from scheduler.engine.state.pods_to_delete import list_omitted_pods
 from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
 from scheduler.engine.validation.equivalence import are_equivalent
@@ -121,6 +122,9 @@ def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Man
     _raise_errors(list_update_errors(state, kind, old, new, is_validated=is_validated))
     if kind == "Service" and not is_validated:
         assessment.collect(judge_addresses(state, key, old, new))
+    if kind == "CloneSet" and not is_validated and (names := list_some(list_omitted_pods(state, old, new))):
+        text = f"OpenKruise refuses it unless these pods exist, which are not in the input: {names}."
+        assessment.add(Caveat.about("admission", key, text))
     if kind == "StatefulSet" and is_recreated(new) and changes_templates(old, new):
         text = "Its strategy Recreate stops all its pods, and is not simulated. Ask again with RollingUpdate."
         assessment.add(Caveat.about("update-not-simulated", key, text))
