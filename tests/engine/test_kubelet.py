@@ -286,3 +286,37 @@ def test_a_resize_needs_1_33(version, is_refused):
     state = build_full_world(version).simulation
     old, new = (build_pod("a", amount, nodeName="n0") for amount in ("1", "500m"))
     assert bool(list_update_errors(state, "Pod", old, new, is_resize=True)) == is_refused
+
+
+CRITICAL = {"priorityClassName": "system-node-critical", "nodeName": "n0"}
+
+
+@pytest.mark.parametrize(
+    ("options", "left"),
+    [
+        ({"cpu": "500m"}, ["critical", "guaranteed", "large", "system"]),
+        ({"cpu": "1"}, ["critical", "guaranteed", "small", "system"]),
+        ({"cpu": "2"}, ["critical", "guaranteed", "system"]),
+        ({"cpu": "2500m"}, ["critical", "system", "small"]),
+        ({"cpu": "3500m"}, ["guaranteed", "large", "small", "system"]),
+        ({"cpu": "1", "nodeSelector": {"disk": "ssd"}}, ["guaranteed", "large", "small", "system"]),
+    ],
+)
+def test_a_kubelet_preempts_the_lowest_qos_class_for_a_critical_pod(options, left):
+    world, guaranteed = build_world(), build_pod("guaranteed", nodeName="n0")
+    amounts = {"cpu": "1", "memory": "1Mi"}
+    guaranteed["spec"]["containers"][0]["resources"] = {"requests": amounts, "limits": amounts}
+    others = build_pod("large", "1500m", nodeName="n0"), build_pod("small", "500m", nodeName="n0")
+    for pod in (guaranteed, *others, build_pod("system", "1", **CRITICAL)):
+        world.add("Pod", pod)
+    world.do(CreateObject("Pod", build_pod("critical", **options, **CRITICAL)))
+    finish(world)
+    assert {pod.name for pod in world.pods if is_active(pod)} == set(left)
+
+
+def test_a_kubelet_makes_room_for_a_controllers_critical_pod():
+    world = build_world()
+    world.add("Pod", build_pod("other", "3", nodeName="n0"))
+    world.add("Deployment", a_workload("Deployment", 1, template=build_template("2", **CRITICAL)))
+    finish(world)
+    assert [(pod.name[:3], format_status(pod)) for pod in world.pods] == [("web", "Running")]

@@ -3,7 +3,7 @@
 import pytest
 
 from scheduler.engine.commands import CreateObject, DeleteObject
-from tests.what_if.asking import forecast
+from tests.what_if.asking import ask, forecast
 from tests.what_if.manifests import deployment, mounting, node, pod, priority_class, running, volume_and_claim, workload
 
 
@@ -31,3 +31,14 @@ def test_a_stateful_set_loses_the_data_of_its_deleted_claim():
     objects = [node("a", "a"), *volume_and_claim("data-db-0", "a"), stateful_set, replica]
     (text,) = forecast(objects, DeleteObject("PersistentVolumeClaim", "default", "data-db-0")).unknowns
     assert "loses the data in PersistentVolumeClaim default/data-db-0" in text
+
+
+@pytest.mark.parametrize(
+    ("victim", "failing"), [([pod("old", "a", 3)], ["old"]), (running(deployment("old", 1, "3"), "a"), [])]
+)
+def test_a_critical_pod_with_a_node_name_costs_its_victim_the_place(victim, failing):
+    objects, critical = [node("a"), node("b"), *victim], pod("new", cpu=2, priorityClassName="system-node-critical")
+    critical["spec"]["nodeName"] = "a"
+    for result in (ask(objects, "apply", [critical]), forecast(objects, CreateObject("Pod", critical))):
+        assert result.verdict == ("fails" if failing else "ok")
+        assert [row.name for row in result.workloads if row.status == "down"] == failing

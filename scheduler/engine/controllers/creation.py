@@ -17,7 +17,12 @@ from scheduler.engine.cluster.pod_groups import POD_GROUP
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.injection import get_injected, inject
 from scheduler.engine.controllers.kubelet import start_assigned_pod
-from scheduler.engine.controllers.kubelet_admission import find_rejection, has_enough_rejected_pods, reject_pod
+from scheduler.engine.controllers.kubelet_admission import (
+    find_rejection,
+    has_enough_rejected_pods,
+    make_room,
+    reject_pod,
+)
 from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.pod_views import shorten_as_pods_do
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
@@ -125,6 +130,7 @@ def make_pod(
     create_ephemeral_claims(state, policies, state.pods[key])
     create_resource_claims(state, state.pods[key])
     if node_name:
+        make_room(state, state.pods[key])
         start_assigned_pod(state, state.pods[key])
     return admitted
 

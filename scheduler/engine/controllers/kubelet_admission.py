@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.controllers.critical_pods import choose_victims, is_critical
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.kubelet import NO_CONTAINER_STATES
 from scheduler.engine.events import EventRecorded
@@ -22,6 +23,7 @@ from scheduler.engine.state.job_failures import count_job_failure
 from scheduler.engine.state.node_conditions import tolerates_no_execute
 from scheduler.engine.state.objects import iterate_controlled_pods, patch
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import preempt_pod
 
 _UNTOLERATED = "node(s) had taints that the pod didn't tolerate"
 _REASONS = ("OutOf", "NodeAffinity", "NodePorts", "TaintToleration")
@@ -41,12 +43,12 @@ def is_new_to_kubelet(pod: Pod) -> bool:
 def find_rejection(state: SimulationState, pod: Pod, node_name: str) -> Rejection | None:
     """Return the first reason for which the node's kubelet would fail the pod, which may be on that node already.
 
-    A node that is down or missing rejects nothing.
+    A node that is down or missing rejects nothing. Nor does a shortage count that `make_room` would end.
     """
     node, wanted = state.cluster.get("Node", "", node_name), PodInfo(pod)
     if not isinstance(node, Node) or is_down(node):
         return None
-    if shortage := find_shortage(state, pod, node):
+    if (shortage := find_shortage(state, pod, node)) and not choose_victims(state, pod, node):
         return Rejection(f"OutOf{shortage.resource}", shortage.describe())
     if not wanted.shape.required_node_affinity.matches(node.name, node.labels):
         return _fail_predicate("NodeAffinity", ReasonCode.NODE_AFFINITY.message)
@@ -57,6 +59,18 @@ def find_rejection(state: SimulationState, pod: Pod, node_name: str) -> Rejectio
     if not tolerates_no_execute(pod, node.taints):
         return _fail_predicate("TaintToleration", _UNTOLERATED)
     return None
+
+
+def make_room(state: SimulationState, pod: Pod) -> None:
+    """Preempt the pods that stand in the way of a critical pod which has come to its node, unless it is rejected."""
+    node = state.cluster.get("Node", "", pod.node_name) if is_critical(pod) else None
+    if not isinstance(node, Node) or is_down(node) or find_rejection(state, pod, node.name):
+        return
+    for victim in choose_victims(state, pod, node):
+        if victim.key in state.pods:  # another victim may have owned it
+            message = f"The kubelet needs its room for the critical pod {pod.key}"
+            state.emit(EventRecorded(*get_key("Pod", victim), "Warning", "Preempting", message))
+            preempt_pod(state, victim, pod.key, seconds=0)
 
 
 def reject_pod(state: SimulationState, pod: Pod, rejection: Rejection) -> None:

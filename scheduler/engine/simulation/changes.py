@@ -22,7 +22,7 @@ from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.kubelet import pull_new_images, retry_pulls
-from scheduler.engine.controllers.kubelet_admission import find_rejection, is_new_to_kubelet, reject_pod
+from scheduler.engine.controllers.kubelet_admission import find_rejection, is_new_to_kubelet, make_room, reject_pod
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
 from scheduler.engine.controllers.ownership import adopt_orphans, settle_owner
 from scheduler.engine.controllers.pod_autoscalers import plan_autoscaler
@@ -77,6 +77,8 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
         if pod.node_name and get_ready_condition(pod) is None:
             if is_new_to_kubelet(pod) and (rejection := find_rejection(state, pod, pod.node_name)):
                 reject_pod(state, pod, rejection)
+            elif is_new_to_kubelet(pod):
+                make_room(state, pod)
             pull_new_images(state, None, state.pods[pod.key])
         check_placed_pod(state, state.pods[pod.key])
     elif state.settings.controllers:

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.commands import RecordBinding, RecordFailure
 from scheduler.engine.controllers.kubelet import hold_for_claim
-from scheduler.engine.controllers.kubelet_admission import find_rejection, reject_pod
+from scheduler.engine.controllers.kubelet_admission import find_rejection, make_room, reject_pod
 from scheduler.engine.controllers.node_lifecycle import hold_for_node
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import Refused
@@ -122,6 +122,7 @@ def _finish_own_binding(state: SimulationState, pod: Pod, decision: Decision, ob
     if rejection:
         reject_pod(state, state.pods[pod.key], rejection)
     else:
+        make_room(state, state.pods[pod.key])
         state.control.move_all(ASSIGNED_POD_ADD, None, state.pods[pod.key])
         if not hold_for_claim(state, state.pods[pod.key]):
             hold_for_node(state, state.pods[pod.key])

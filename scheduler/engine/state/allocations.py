@@ -4,7 +4,7 @@ Source: v1.34.3 pkg/kubelet/{allocation,lifecycle}.
 """
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -61,22 +61,27 @@ def build_allocated_pod(pod: Pod) -> Pod:
 
 
 def find_shortage(state: SimulationState, pod: Pod, node: Node) -> Shortage | None:
-    """Return the first resource that the node's other pods leave too little of for this one.
+    """Return the first resource that the node's other pods leave too little of for this one."""
+    return next(iterate_shortages(state, pod, node), None)
+
+
+def iterate_shortages(state: SimulationState, pod: Pod, node: Node) -> Iterator[Shortage]:
+    """Yield each resource that the node's other pods leave too little of for this one.
 
     A kubelet ignores an extended resource that its node does not have.
     """
     allocatable, requests, used = node_allocatable(node), {**pod_requests(pod), PODS: 1}, Counter[str]()
     for other in state.cluster.pods_on(node.name):
         if other.key != pod.key:
-            used.update({**_measure_allocation(other), PODS: 1})
+            used.update({**measure_allocation(other), PODS: 1})
     for name in dict.fromkeys((PODS, CPU, MEMORY, EPHEMERAL_STORAGE, *sorted(requests))):
         if is_extended_resource(name) and name not in allocatable:
             continue
         requested, capacity = requests.get(name, 0), allocatable.get(name, 0)
         if requested and requested > capacity - used[name]:
-            return Shortage(name, requested, used[name], capacity)
-    return None
+            yield Shortage(name, requested, used[name], capacity)
 
 
-def _measure_allocation(info: PodInfo) -> Mapping[str, int]:
+def measure_allocation(info: PodInfo) -> Mapping[str, int]:
+    """Return the requests that the pod's kubelet counts, in the scheduler's units."""
     return info.requests if info.placed is info.shape.placed else pod_requests(build_allocated_pod(info.pod))

@@ -242,9 +242,9 @@ def _name_replacement(pod: Pod) -> str:
     return f"{pod.name[:240]}-replacement"
 
 
-def preempt_pod(state: SimulationState, pod: Pod, preemptor: str) -> None:
+def preempt_pod(state: SimulationState, pod: Pod, preemptor: str, seconds: int = OWN_GRACE_PERIOD) -> None:
     copy = None if pod.is_terminating else _copy_for_requeue(state, pod, "preempted")
-    delete_gracefully(state, get_key("Pod", pod), "preempted", preemptor)
+    delete_gracefully(state, get_key("Pod", pod), "preempted", preemptor, seconds)
     if copy is not None and pod.key not in state.pods:
         recreate_pod(state, pod, copy)
 

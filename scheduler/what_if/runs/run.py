@@ -33,6 +33,7 @@ from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.initialization import build_add_commands
 from scheduler.engine.controllers.kubelet import awaits_volume, hold_new_pod, list_volume_conflicts, mark_ready
+from scheduler.engine.controllers.kubelet_admission import is_new_to_kubelet, make_room
 from scheduler.engine.controllers.node_lifecycle import hold_for_node
 from scheduler.engine.events import (
     CycleFinished,
@@ -226,6 +227,9 @@ class Run(SettlingRun):
         match action:
             case "add":
                 self.apply(build_add_commands(kind, body))
+                if isinstance(pod := state.cluster.get(*key), Pod) and pod.node_name and is_new_to_kubelet(pod):
+                    make_room(state, pod)
+                    self.flush()
             case "update":
                 self.apply([UpdateObject(kind, body)])
             case "patch" if kind == "Node":
