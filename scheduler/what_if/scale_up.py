@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import zip_longest
 
@@ -22,8 +22,8 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.what_if.question import Question
+from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
 from scheduler.what_if.releases.installation import Installation
-from scheduler.what_if.releases.updates import Guess
 from scheduler.what_if.result import (
     FAILING,
     VERDICTS,
@@ -36,7 +36,7 @@ from scheduler.what_if.result import (
 )
 from scheduler.what_if.runs.baseline import Baseline
 from scheduler.what_if.runs.nodes import add_copies, get_node
-from scheduler.what_if.solver import Part, Solver
+from scheduler.what_if.solver import Part, Solver, Task
 from scheduler.what_if.verdicts.assessment import Assessment, TaskResult
 from scheduler.what_if.verdicts.crowding import describe_broken_rules
 from scheduler.what_if.verdicts.outcomes import record_outcomes
@@ -45,7 +45,6 @@ from scheduler.what_if.wording.summary import Summary
 
 MAX_NODES = 1_000
 """The maximum number of nodes to add of each type, as in cluster-autoscaler."""
-_CAUTIOUS_GUESSES = (Guess.FOREIGN_FIELDS, Guess.CHANGED_VALUES)
 Copies = tuple[int, ...]
 
 
@@ -77,7 +76,18 @@ def list_candidates(question: Question) -> list[tuple[str, ...]]:
 
 
 def simulate_scale_up(baseline: Baseline, question: Question, like: tuple[str, ...], seeds: int) -> TaskResult:
-    search = _Search(baseline, question, like, seeds)
+    """Search once for each guess about the release. If their verdicts agree, the most nodes count."""
+    guesses = plan_guesses(baseline.source, question) if question.release else [()]
+    outcomes = {assumed: _find_fewest(_Search(baseline, question, like, seeds, assumed)) for assumed in guesses}
+    if len(outcomes) == 1:
+        return outcomes[()]
+    parts = [(Task(assumed), outcome.result) for assumed, outcome in outcomes.items()]
+    task, result = combine_guesses(baseline.source, question, parts)
+    result.candidates = [msgspec.structs.replace(one, verdict=result.verdict) for one in result.candidates]
+    return replace(outcomes[task.target], result=result)
+
+
+def _find_fewest(search: _Search) -> TaskResult:
     copies, is_capped = search.find_enough()
     target = search.count_unplaced(copies)
     while (fewer := search.minimize(copies, target)) != copies:
@@ -86,7 +96,10 @@ def simulate_scale_up(baseline: Baseline, question: Question, like: tuple[str, .
 
 
 class _Search:
-    def __init__(self, baseline: Baseline, question: Question, like: tuple[str, ...], seeds: int) -> None:
+    def __init__(
+        self, baseline: Baseline, question: Question, like: tuple[str, ...], seeds: int, assumed: tuple[str, ...]
+    ) -> None:
+        self._assumed = assumed
         self._baseline, self._question, self._like, self._seeds = baseline, question, like, seeds
         self._trials: dict[tuple[Copies, int], _Trial] = {}
 
@@ -155,7 +168,7 @@ class _Search:
         assessment.required = {
             key: "recovers" for key, summary in baseline.replicas.items() if list_unplaced(baseline.state, summary)
         }
-        installation = release and Installation(assessment, self._question, _CAUTIOUS_GUESSES)
+        installation = release and Installation(assessment, self._question, self._assumed)
         if installation:
             installation.start()
         run.change("pause")

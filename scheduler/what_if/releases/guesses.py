@@ -97,7 +97,7 @@ def _choose_result(state: Simulation, question: Question, parts: Sequence[Part])
     def rank(part: Part) -> tuple[int, ...]:
         task, result = part
         may_miss_rollout = is_masked and Guess.CHANGED_VALUES not in task.target
-        return VERDICTS.index(result.verdict), may_miss_rollout, -len(result.launches), len(task.target)
+        return VERDICTS.index(result.verdict), may_miss_rollout, -result.nodes_added, len(task.target)
 
     task, result = min(parts, key=rank)
     decisive, assumptions, result = [], [], replace(result)
