@@ -111,3 +111,11 @@ def test_a_drain_harms_only_a_gang_that_has_started(answer, pods, verdict):
     assert text.startswith(verdict)
     assert ("would start none" in text) == (verdict == "ok")
     assert ("first scheduled" in text) == (verdict == "fails")
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [("2", "unknown"), ("9", "fails")])
+def test_a_release_does_not_fail_for_the_room_that_part_of_a_gang_holds(answer, tmp_path, cpu, verdict):
+    (release := tmp_path / "release.json").write_text(json.dumps(unapplied(pod("web", cpu=cpu))))
+    text = answer([node(), group(), job()], f"what_if apply --no-fixes --seeds 1 --manifest {release}")
+    assert text.startswith(verdict)
+    assert ("It fits without these pods" in text) == (verdict == "unknown")

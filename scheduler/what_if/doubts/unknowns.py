@@ -15,6 +15,7 @@ from scheduler.analysis.caveats.records import Caveat
 from scheduler.analysis.playing.preparation import RESTORED
 from scheduler.analysis.room.blockers import find_absent_kinds
 from scheduler.analysis.room.gangs import find_gang, list_members, read_min_members
+from scheduler.analysis.room.partial_gangs import list_partial_gangs
 from scheduler.analysis.room.suspects import Suspects
 from scheduler.analysis.workloads.summaries import Obstacle, list_owners
 from scheduler.engine import plugins
@@ -94,6 +95,16 @@ def judge_pending_pod(
     if blockers := (terminating or suspect_terminating(baseline, state)).find_blockers(pod):
         text = f"It fits once these terminating pods are gone: {list_some(blocker.key for blocker in blockers)}."
         return Caveat.unknown("terminating-pods", text)
+    return _judge_held_room(baseline, state, pod)
+
+
+def _judge_held_room(baseline: Baseline, state: Simulation, pod: Pod) -> Caveat | None:
+    """Return an unknown if the pod fits without the members of PodGroups that a real scheduler would not have bound."""
+    if not (earlier := {gang.key for gang in baseline.partial_gangs}) or find_gang(state, pod):
+        return None
+    held = [member for gang in list_partial_gangs(state, earlier) if gang.key in earlier for member in gang.bound]
+    if names := list_some(blocker.key for blocker in Suspects(state, held).find_blockers(pod)):
+        return Caveat.unknown("pod-group", f"It fits without these pods, whose PodGroup cannot start: {names}.")
     return None
 
 
