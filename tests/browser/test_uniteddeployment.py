@@ -165,6 +165,15 @@ def test_an_invalid_partition_is_explained_and_corrected_in_place(visit, running
     expect(field).not_to_have_attribute("aria-invalid", "true")
 
 
+def test_a_new_edit_does_not_scroll_the_page(visit, running, writer):
+    page = visit().log_in().open(ADDRESS)
+    page.evaluate("document.querySelector('main').style.minHeight = '200vh'")
+    replicas(page).fill("3")
+    press_try(page)
+    expect(page.locator("#edits")).to_contain_text("→ 3")
+    assert page.evaluate("[scrollY, document.documentElement.scrollHeight > innerHeight]") == [0, True]
+
+
 def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     page = visit().log_in().open(ADDRESS)
     expect(page.get_by_role("button", name="Try", exact=True)).to_be_hidden()

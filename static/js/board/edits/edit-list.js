@@ -1,6 +1,7 @@
 // @ts-check
 // The list of edits with their switches, or their count on a page without the timeline. See templates/board/edits/.
 import { announce } from '../../dom.js';
+import { revealEntry } from '../foot-scroll.js';
 import { sendRequest } from '../../http.js';
 import { fill, isPlaying } from '../../swap.js';
 import { parseHtml } from '../picture/server-html.js';
@@ -43,7 +44,7 @@ class EditList extends HTMLElement {
     const list = this.querySelector('ol');
     list?.scrollTo({ top: isAtEnd ? list.scrollHeight : scrollTop });
     const added = [...this.querySelectorAll('.edit-item')].findLast(({ id }) => !known.has(id));
-    added?.scrollIntoView({ block: 'nearest' });
+    revealEntry(added);
   }
 
   /** On other pages than the board, an entry is a link to it. @param {MouseEvent} event */

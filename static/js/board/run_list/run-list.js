@@ -2,6 +2,7 @@
 // Lists what happened in the run. An entry goes to its moment. See dashboard/board/run_list/.
 // With `data-history`, it has the entries of one workload.
 import { h, keyed, sentence, setProps, setText } from '../../dom.js';
+import { revealEntry } from '../foot-scroll.js';
 import { count } from '../../format.js';
 import { morphInert } from '../../morph.js';
 
@@ -78,7 +79,7 @@ class RunList extends HTMLElement {
     this.later.hidden = !rest.later || state.hidesAnswers;
     const stop = this.setTabStop(Math.max(0, entries.findIndex(({ id }) => id === (focusedId ?? rest.current))));
     if (focusedId) stop?.focus({ preventScroll: true });
-    if (!isHistory) stop?.scrollIntoView({ block: 'nearest' });
+    if (!isHistory) revealEntry(stop);
   }
 
   /** @param {EventTarget | null} target */
