@@ -137,7 +137,7 @@ def _draw_readiness(run: ForecastRun, owner: ObjectKey) -> Lane:
         Band("starting", "not ready yet", [gap * (not is_short) for gap, is_short in zip(gaps, short, strict=True)]),
         Band("lacking", "not ready", [gap * is_short for gap, is_short in zip(gaps, short, strict=True)]),
     ]
-    is_steady = is_harmed or side is None or (before.ready and side.desired and not is_batch)
+    is_steady = is_harmed or side is None or (before.ready and side.desired and not is_batch and not any(gaps))
     return Lane(
         owner[2],
         note=describe_worst(side) if is_steady else f"{after.ready:,} of {after.desired:,} ready",

@@ -67,6 +67,14 @@ def test_a_selected_edit_pairs_an_outage_with_and_without_it_in_a_late_frame(tmp
 
 
 @pytest.mark.slow
+def test_a_workload_that_begins_short_is_not_called_always_ready(tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [build.node("a", "x", 1), build.deployment("web", 2, "1")])
+    finish_run(cluster)
+    services.objects_apply(cluster.pk, [build.node("b", "y", 4)])
+    lanes = fetch_late_frame(admin_client, "test", lane="edit:1")["timeline"]["picture"]["lanes"]
+    assert [lane["note"] for lane in lanes] == ["2 of 2 ready", "1 of 2 ready"]
+
+
 def test_a_harmless_edit_draws_no_difference_and_keeps_the_scale(tour, admin_client):
     services.nodes_cordon(tour.pk, ["node-a3"])
     stage = fetch_late_frame(admin_client, "tour")["stage"]
