@@ -56,7 +56,7 @@ def save_picture(page: Page, name: str, last: Locator | None = None) -> None:
         settle(page)
         image = Image.open(io.BytesIO(page.screenshot(animations="disabled"))).convert("RGB")
         if last and (box := last.bounding_box()):
-            image = image.crop((0, 0, image.width, round(box["y"] + box["height"]) + MARGIN))
+            image = image.crop((0, 0, image.width, min(round(box["y"] + box["height"]) + MARGIN, image.height)))
         image.quantize(method=Image.Quantize.MAXCOVERAGE, kmeans=2).save(Path(PICTURES) / f"{name}.png", optimize=True)
 
 
