@@ -19,6 +19,7 @@ from scheduler.analysis.causes.message_reading import PodMessage
 from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import count, strip_controls
+from scheduler.engine.notices import MISSPELT_KIND
 from scheduler.engine.public_annotations import set_added_annotations
 from scheduler.management import offline, plugin_files
 from scheduler.management.autoscaler_options import format_option_error, read_autoscaler_options
@@ -120,7 +121,9 @@ class OfflineCommand(PodiumCommand):
         """Read the input, and print its notes. Those that should follow the answer are added to `later` instead."""
         given = self.read_input(options)
         if options.get("anonymise"):
-            given.notes = [f"warning: {note}" for note in offline.count_omitted_warnings(given.notices)]
+            kept = [notice for notice in given.notices if notice.code == MISSPELT_KIND]  # it names only files and kinds
+            omitted = offline.count_omitted_warnings([notice for notice in given.notices if notice not in kept])
+            given.notes = [f"warning: {note}" for note in (*kept, *omitted)]
         wants_all = options.get("show_notes") or options.get("verbose")
         if self.is_terse and options["output"] == "table" and not wants_all:
             minor, settings = given.list_minor_notes(), given.settings
