@@ -9,13 +9,14 @@ from scheduler.analysis.workloads.summaries import summarize_workloads
 from scheduler.engine.objects import get_kind
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
+from scheduler.selectors.edits import load_edits
 from scheduler.selectors.problems import load_diagnosis
 from scheduler.services.edits.undo import undo_to
 from scheduler.services.loading.imports import DEMOS
 from scheduler.services.trials import forecasts
 from scheduler.what_if.forecast.report import complete_result
 from tests.dashboard.board.drafting import fetch_preview, list_offered_fixes, send_draft
-from tests.dashboard.board.edits.forecasting import get_last_edit, play_last
+from tests.dashboard.board.edits.forecasting import play_last
 from tests.dashboard.pods.fixing import patient
 from tests.dashboard.roles import create_user, log_in
 from tests.diagnosis.subset_cases import build_node, build_united
@@ -77,7 +78,6 @@ def check_fix(admin, reader, cluster, query, at=None):
 
     board = send_draft(admin, cluster, at, fix=query).json()["address"]
     tried = Cluster.objects.get(name=board.split("/")[2])
-    edit = get_last_edit(tried)
     pair = play_last(tried)
     outcome = forecasts.summarize_pair(pair).outcome
     forecast = complete_result(pair, outcome)
@@ -85,7 +85,7 @@ def check_fix(admin, reader, cluster, query, at=None):
     assert read_result(page.context["result"]) == read_result(masked.context["result"]) == read_result(forecast)
 
     if tried == cluster:
-        undo_to(cluster.pk, edit.undo_seq, "", tried.seq)
+        undo_to(cluster.pk, load_edits(cluster.pk, tried.seq).last.undo_seq, "", tried.seq)
         cluster.refresh_from_db()
     return page
 
