@@ -6,7 +6,8 @@ import random
 
 import pytest
 
-from scheduler import services
+from scheduler import services, store
+from scheduler.engine.clock import format_second
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.files.sources import Source
 from scheduler.services.loading.imports import cluster_import
@@ -42,6 +43,12 @@ def take_dump(cluster):
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": items}).encode()
 
 
+def date_conditions(manifest, cluster):
+    """Give a node's new conditions their time, which they always have in a real cluster."""
+    for one in manifest.get("status", {}).get("conditions", ()):
+        one["lastTransitionTime"] = format_second(store.state_at(cluster.pk).now_us)
+
+
 def finish(cluster, fix):
     """Return the replicas at the end of the run, and at the end of another after the fix."""
     settled = count_replicas(run_to_end(cluster))
@@ -58,6 +65,7 @@ def test_a_dump_from_the_middle_of_a_run_ends_as_the_run_does(seed):
     for change in story.changes:
         for _ in range(draw.randint(0, 4)):
             services.take_step(cluster.pk)
+        date_conditions(change.manifest, cluster)
         first_seq = change.edit(cluster).last_seq
     seq = draw.randint(first_seq, run_to_end(cluster).seq)
     dump = take_dump(services.cluster_branch(cluster.pk, seq))

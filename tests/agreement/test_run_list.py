@@ -79,12 +79,13 @@ def check_list(cluster):
 
 
 def check_verdicts(client, cluster):
-    """A placed pod is judged without itself."""
+    """A placed pod is judged without itself, and the last step's cycle at its Pop: a node can change during it."""
     frame = fetch_frame(client, cluster.name)
     view = frame["preview"] or (frame["cycle"] and frame["cycle"]["node_rows"])
     if not view or not frame["cluster"]["is_at_rest"] or view["attempt"]["passed"] is None:
         return
-    state = fork(store.state_at(cluster.pk))
+    is_last_step = not (frame["preview"] or frame["stage"]["is_earlier"])
+    state = fork(store.state_at(cluster.pk, frame["cycle"]["popped_seq"] - 1 if is_last_step else None))
     pod = state.pod(view["attempt"]["pod"]["key"])
     if pod.node_name:
         state.handle(DeleteObject("Pod", pod.namespace, pod.name, grace_seconds=0))
