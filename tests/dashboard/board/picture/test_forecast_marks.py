@@ -118,14 +118,16 @@ def check_marks(pieces, moves):
     assert named <= moves
 
 
-def check_solid(pieces, state):
+def check_solid(pieces, state, has_picture):
+    """The picture also draws a deleted node, until its pods are collected."""
     solid = Counter()
     for piece in pieces:
         if piece.sign <= 0 and piece.workloads:
             solid[piece.node] += piece.pods
     assert not {piece.key for piece in pieces} & {queued.key for queued in state.queue}
     if len(list(state.cluster)) < NODES["gauges"] - 1:  # an edit may have removed one
-        assert solid == Counter({node.name: len(node.pods) for node in state.cluster})
+        orphans = Counter(node for node, _, _ in count_orphans(state).elements() if has_picture)
+        assert solid == Counter({node.name: len(node.pods) for node in state.cluster}) + orphans
 
 
 def check_compare(cluster, edit):
@@ -149,7 +151,7 @@ def check_last_edit(client, cluster):
     pair = get_last_pair(cluster)
     table = get_table(pair)
     assert sorted(workloads) == sorted("/".join(row.owner) for row in table.rows)
-    check_solid(pieces, present)
+    check_solid(pieces, present, bool(frame["picture"]))
     check_compare(cluster, edit)
 
     finish_run(cluster)
