@@ -39,6 +39,8 @@ INDIRECT_USES = {
     *(("other", level) for level in Level),
     ("masked-value", Level.ASSUMPTION),
     ("autoscaler-flag", Level.ASSUMPTION),
+    ("other-namespace", Level.UNKNOWN),
+    ("other-namespace", Level.ASSUMPTION),
     ("rescaling", Level.UNKNOWN),
     ("rescaling", Level.ASSUMPTION),
     (TODAYS_NODES, Level.ASSUMPTION),

@@ -11,8 +11,6 @@ from scheduler.engine.workloads.deployment_conditions import get_deadline_second
 from scheduler.what_if.runs.run import Run
 from scheduler.what_if.verdicts.known_failures import read_probe_delay_seconds
 
-_CODE = "progress-deadline"
-
 
 def judge_deadlines(run: Run, summary: WorkloadSummary) -> Iterator[Caveat]:
     """Yield the Deployments of a changed workload that pass their `progressDeadlineSeconds`.
@@ -26,10 +24,10 @@ def judge_deadlines(run: Run, summary: WorkloadSummary) -> Iterator[Caveat]:
         deadline = f"its progress deadline of {seconds:,} s"
         if delay > seconds and any(_is_new_pod_of(run, pod, key) for pod in summary.pods):
             sequel = f" A probe waits {delay:,} s before a new pod can be ready, so kubectl rollout status fails."
-            yield Caveat.blocker(_CODE, key, f"Its rollout exceeds {deadline}.", sequel)
+            yield Caveat.blocker("progress-deadline", key, f"Its rollout exceeds {deadline}.", sequel)
         elif key in run.stalls.overdue and summary.ready >= summary.desired and not summary.pending:
             text = f"Its rollout stalls for longer than {deadline}, so kubectl rollout status may fail."
-            yield Caveat.about(_CODE, key, text)
+            yield Caveat.about("progress-deadline", key, text)
 
 
 def _is_new_pod_of(run: Run, pod: Pod, deployment: ObjectKey) -> bool:
