@@ -117,7 +117,7 @@ def test_the_documented_dump_has_the_device_kinds_if_they_are_served(cluster, gr
 def test_a_role_with_everything_that_the_server_serves_misses_nothing(cluster):
     served = cluster.kubectl("api-resources", "--verbs=list", "-o", "name").split()
     rules = [
-        {"apiGroups": [name.partition(".")[2]], "resources": [name.partition(".")[0]], "verbs": ["list"]}
+        {"apiGroups": [name.partition(".")[2]], "resources": [name.partition(".")[0]], "verbs": ["get", "list"]}
         for name in served
     ]
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "served"}}
