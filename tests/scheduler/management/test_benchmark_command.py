@@ -2,15 +2,13 @@
 
 import gc
 import json
+from cProfile import Profile
 
 import pytest
 from django.core.management import CommandError, call_command
 
 from scheduler.management.benchmark import WORKLOADS, Size, StuckError
 from scheduler.management.benchmark.measure import run, set_up
-
-WIDE_MARGIN = 6
-"""Machines that run tests are busy, and NumPy builds differ: only a loss of this many times is one for sure."""
 
 
 def figures(capsys, **options):
@@ -55,16 +53,15 @@ def test_sizes_that_make_no_sense_are_refused():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("workload", "nodes", "yardsticks"),
-    [("simple", 100, 9.3), ("simple", 2000, 9.3), ("spread", 2000, 29.6), ("preempt", 100, 12)],
+    ("workload", "nodes", "calls"),
+    [("simple", 100, 1_000), ("simple", 2000, 1_000), ("spread", 2000, 1_800), ("preempt", 100, 10_000)],
 )
-def test_an_attempt_takes_no_more_than_so_many_yardsticks(capsys, workload, nodes, yardsticks):
-    """The limits for the median attempt: 286 µs, 500 µs and 909 µs where the yardstick takes 30.7 µs.
-
-    Without its cache, preemption takes a hundred yardsticks.
-    """
-    runs = (figures(capsys, nodes=nodes, pods=200, workload=workload) for _ in range(5))
-    assert any(result["p50_us"] < WIDE_MARGIN * yardsticks * result["yardstick_us"] for result in runs)
+def test_an_attempt_makes_no_more_than_so_many_calls(workload, nodes, calls):
+    """Each limit is about one and a half times the mean, which does not depend on the machine."""
+    simulation = set_up(WORKLOADS[workload], Size(nodes, pods=200), 100)
+    with Profile() as profile:
+        attempts = run(simulation, 200)
+    assert sum(entry.callcount for entry in profile.getstats()) < calls * len(attempts)
 
 
 def tracked(bound):
