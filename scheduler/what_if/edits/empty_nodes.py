@@ -18,6 +18,8 @@ def judge_empty_nodes(assessment: Assessment, drained: Collection[str], gone: Co
     Such an edit meets none of their budgets and volumes, so it does not show that the nodes can go. On a node that is
     `gone`, which is deleted or lost, only stateful pods count: the others go elsewhere in either order.
     """
+    if not drained and not gone:
+        return
     source, nodes = assessment.run.source, dict[ObjectKey, set[str]]()
     for pod in assessment.baseline.run.list_placed():
         is_spared = pod.node_name in drained or (pod.node_name in gone and _keeps_state(pod))
