@@ -5,16 +5,14 @@ from scheduler.analysis.room.blockers import find_omitted_claim
 from scheduler.analysis.room.more_replicas import count_workload_room, list_newest_controllers
 from scheduler.analysis.workloads.summaries import WorkloadSummary
 from scheduler.diagnosis.workloads.rollouts import count_outdated
-from scheduler.engine.controllers.creation import spec_of
-from scheduler.engine.controllers.revisions import find_revision
-from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.controllers.pod_revisions import is_up_to_date
+from scheduler.engine.controllers.revisions import is_edited
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import ObjectKey, Workload
+from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import get_families
 from scheduler.engine.state.owners import controller_of
-from scheduler.engine.uniteddeployment.templates import is_same_template
 from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 _MAX_TRIED = 50  # replicas that are scheduled one by one; Nodes tries more
@@ -47,19 +45,18 @@ def _is_rolling_out(state: Simulation, workload: WorkloadSummary) -> bool:
     family = get_families(state).by_owner.get(workload.key)
     pods = [pod for pod in family.pods if is_active(pod) or pod.is_terminating] if family else []
     controllers = list_newest_controllers(state, workload)
-    revisions = {(controller_of(pod), pod.labels.get(REVISION_HASH, "")) for pod in pods}
+    samples = {(controller_of(pod), pod.labels.get(REVISION_HASH, "")): pod for pod in pods}
     return any(
-        owner is None or owner not in controllers or _is_outdated(state, owner, label) for owner, label in revisions
+        owner is None or owner not in controllers or (bool(label) and _is_outdated(state, owner, pod))
+        for (owner, label), pod in samples.items()
     )
 
 
-def _is_outdated(state: Simulation, key: ObjectKey, label: str) -> bool:
-    """Return whether a workload is replacing its pods with this revision label, or has yet to see a change."""
+def _is_outdated(state: Simulation, key: ObjectKey, pod: Pod) -> bool:
+    """Return whether a workload is replacing this pod, or may be about to."""
     owner = state.cluster.get(*key)
-    if not label or not isinstance(owner, Workload):
+    if not isinstance(owner, Workload):
         return False
-    revision = find_revision(state, key, label)
-    if revision is not None and not revision.is_imported:
-        return not is_same_template(key[0], revision.template, spec_of(owner).get("template"))
-    is_edited = (owner.metadata.generation or 1) > (read_status_count(status_of(owner), "observedGeneration") or 1)
-    return is_edited or count_outdated(state, key, owner) > 0
+    if (is_current := is_up_to_date(state.cluster.objects, key, owner, pod)) is not None:
+        return not is_current
+    return is_edited(owner) or count_outdated(state, key, owner) > 0

@@ -13,13 +13,13 @@ from scheduler.analysis.workloads.summaries import (
     build_sample_pod,
     find_controller,
     find_top_owner,
-    has_current_template,
 )
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES, assign_identity
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.deployments import iterate_missing_replica_sets
+from scheduler.engine.controllers.pod_revisions import has_current_template
 from scheduler.engine.controllers.volumes import build_binding_patches
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, Workload
@@ -105,7 +105,7 @@ class Preparation:
         """Compare a pod with its controller's template, so that new pods get the same sidecars."""
         state, namespace = self._state, owner[1]
         workload = state.cluster.get(*owner)
-        if not isinstance(workload, Workload) or not has_current_template(owner, workload, pod):
+        if not isinstance(workload, Workload) or not has_current_template(state.cluster.objects, owner, workload, pod):
             return
         expected = build_sample_pod(state, owner)
         if expected is None:

@@ -6,19 +6,18 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from scheduler.analysis.rules.pods import Rule
-from scheduler.analysis.workloads.summaries import has_current_template
 from scheduler.engine.controllers.deployments import find_template_set
+from scheduler.engine.controllers.pod_revisions import has_current_template
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.framework.node_labels import HOSTNAME
 from scheduler.engine.framework.short_labels import name_domain
-from scheduler.engine.objects import ControllerRevision, Pod, ReplicaSet, Workload
+from scheduler.engine.objects import Pod, ReplicaSet, Workload
 from scheduler.engine.plugins.pod_topology_spread.topology import count_pods_by_constraint
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import Family
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import controller_of
-from scheduler.engine.uniteddeployment.templates import is_same_template
 from scheduler.engine.workloads.pod_identity import HASH, REVISION_HASH
 
 _MAX_NAMED_DOMAINS = 4  # more would fill a line of the table
@@ -59,11 +58,7 @@ def _select_current_pods(state: Simulation, family: Family, pods: Sequence[Pod])
     if sets := {one.name: one for one in family.members.values() if isinstance(one, ReplicaSet) and one is not owner}:
         current = "ReplicaSet", key[1], find_template_set(owner, sets)
         return [pod for pod in pods if controller_of(pod) == current]
-    stored = state.list_namespace("ControllerRevision", key[1])
-    if revisions := [one for one in stored if isinstance(one, ControllerRevision) and controller_of(one) == key]:
-        same = [one.name for one in revisions if is_same_template(key[0], one.template, owner.pod_template)]
-        return [pod for pod in pods if any(name.endswith(pod.labels.get(REVISION_HASH, name)) for name in same)]
-    return [pod for pod in pods if has_current_template(key, owner, pod)]
+    return [pod for pod in pods if has_current_template(state.cluster.objects, key, owner, pod)]
 
 
 def describe_spread(key: str, counts: Mapping[str, int]) -> str:

@@ -72,7 +72,6 @@ from scheduler.engine.validation import validate
 from scheduler.engine.workloads.daemon_template import get_target_node, pod_template
 from scheduler.engine.workloads.deployment_conditions import is_past_deadline
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
-from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 SERVING_KINDS = ("Deployment", "StatefulSet", "AdvancedStatefulSet", "CloneSet", "UnitedDeployment")
 """The kinds that users scale to run a service."""
@@ -686,16 +685,6 @@ def _try_admission(state: SimulationState, key: ObjectKey, workload: Workload) -
     except Invalid as error:
         return error
     return None
-
-
-def has_current_template(key: ObjectKey, workload: Workload, pod: Pod) -> bool:
-    """Return whether the pod was created from the workload's current template, which always holds for a ReplicaSet."""
-    status = status_of(workload)
-    if key[0] == "DaemonSet":
-        updated, desired = (read_status_count(status, f"{name}NumberScheduled") for name in ("updated", "desired"))
-        return updated >= desired or not status.keys() & {"updatedNumberScheduled", "observedGeneration"}
-    revision = str(status.get("updateRevision") or "")
-    return not revision or revision.endswith(pod.labels.get(REVISION_HASH, revision))
 
 
 def build_sample_pod(state: SimulationState, key: ObjectKey) -> Pod | None:

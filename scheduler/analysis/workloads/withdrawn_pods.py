@@ -8,9 +8,10 @@ from collections.abc import Iterator
 from msgspec import convert, to_builtins
 
 from scheduler.analysis.workloads.subsets import CompositeWorkload, SubsetSummary, find_composite
-from scheduler.analysis.workloads.summaries import build_sample_pod, has_current_template
+from scheduler.analysis.workloads.summaries import build_sample_pod
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.deployments import REVISION
+from scheduler.engine.controllers.pod_revisions import has_current_template
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key, read_field
@@ -102,7 +103,9 @@ def _build_next_pod(state: SimulationState, composite: CompositeWorkload, subset
         "name": f"{subset.workload.name}-next",
         "annotations": sample.annotations | {_MARK: "true"},
     }
-    siblings = (pod for pod in subset.pods if has_current_template(subset.key, subset.workload, pod))
+    siblings = (
+        pod for pod in subset.pods if has_current_template(state.cluster.objects, subset.key, subset.workload, pod)
+    )
     if revision := next((pod.labels.get(REVISION_HASH) for pod in siblings), None):
         manifest["metadata"]["labels"] = sample.labels | {REVISION_HASH: revision}
     if volumes := list(_list_kept_claims(state, subset.workload, subset.desired)):

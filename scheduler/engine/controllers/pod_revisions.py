@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from scheduler.engine.controllers.deployments import find_template_set
 from scheduler.engine.controllers.revisions import KIND, is_edited
-from scheduler.engine.controllers.writing import status_of
+from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey, Pod, ReplicaSet, Workload
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.uniteddeployment.templates import is_same_template
@@ -37,9 +37,20 @@ def is_up_to_date(objects: Objects, key: ObjectKey, workload: Workload, pod: Pod
     if not (label := pod.labels.get(REVISION_HASH)):
         return None
     reported = str(status_of(workload).get("updateRevision") or "")
-    if reported and not is_edited(workload):
-        return reported.endswith(label)
     stored = _look_up(objects, (KIND, key[1], label)) or _look_up(objects, (KIND, key[1], f"{key[2]}-{label}"))
+    is_own = isinstance(stored, ControllerRevision) and not stored.is_imported  # an edit then keeps the generation
+    if reported and not is_own and not is_edited(workload):
+        return reported.endswith(label)
     if isinstance(stored, ControllerRevision) and stored.template:
         return is_same_template(key[0], stored.template, workload.pod_template)
     return False if reported and not reported.endswith(label) else None
+
+
+def has_current_template(objects: Objects, key: ObjectKey, workload: Workload, pod: Pod) -> bool:
+    """Do `is_up_to_date`, but take a pod for current if the objects do not tell, unless its DaemonSet is updating."""
+    if (is_current := is_up_to_date(objects, key, workload, pod)) is not None:
+        return is_current
+    status = status_of(workload)
+    if key[0] != "DaemonSet" or not status.keys() & {"updatedNumberScheduled", "observedGeneration"}:
+        return True
+    return read_status_count(status, "updatedNumberScheduled") >= read_status_count(status, "desiredNumberScheduled")

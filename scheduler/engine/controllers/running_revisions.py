@@ -5,8 +5,8 @@ a controller has seen the edit.
 """
 
 from scheduler.engine.controllers.creation import spec_of, validate_and_add
-from scheduler.engine.controllers.revisions import KIND, find_revision
-from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.controllers.revisions import KIND, find_revision, is_edited
+from scheduler.engine.controllers.writing import status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import owner_reference
@@ -39,7 +39,7 @@ def record_running_revision(state: SimulationState, key: ObjectKey, old: Kuberne
 def _read_running_revision(kind: str, workload: KubernetesObject) -> str:
     """Return the revision that the status gives for the present template, or "" if it describes an earlier one."""
     status = status_of(workload)
-    if (workload.metadata.generation or 1) > (read_status_count(status, "observedGeneration") or 1):
+    if is_edited(workload):
         return ""
     if kind == "UnitedDeployment":
         name = read_updated_revision(status) or read_field(status.get("currentRevision"), str, "")

@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from scheduler.analysis.playing.dry_run import DryRun
-from scheduler.analysis.workloads.summaries import WorkloadSummary, has_current_template, summarize_workload
+from scheduler.analysis.workloads.summaries import WorkloadSummary, summarize_workload
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.controllers.creation import spec_of
-from scheduler.engine.controllers.pod_revisions import is_up_to_date
+from scheduler.engine.controllers.pod_revisions import has_current_template
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, Pod, Workload
@@ -50,8 +50,7 @@ def _is_stale(state: Simulation, pod: Pod) -> bool:
         return False
     if key[0] == "DaemonSet" and not read_rollout(key[0], spec_of(workload)).is_on_delete:
         return False  # its controller replaces an old Pending pod at once
-    is_current = is_up_to_date(state.cluster.objects, key, workload, pod)
-    return not (has_current_template(key, workload, pod) if is_current is None else is_current)
+    return not has_current_template(state.cluster.objects, key, workload, pod)
 
 
 def _try_deletions(state: Simulation, pods: Mapping[ObjectKey, Sequence[Pod]]) -> dict[ObjectKey, Sequence[Pod]]:

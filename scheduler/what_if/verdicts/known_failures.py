@@ -3,7 +3,8 @@
 from typing import Any, NamedTuple
 
 from scheduler.analysis.causes.reported import ReportedReason, list_waiting_containers
-from scheduler.analysis.workloads.summaries import find_controller, has_current_template, summarize_workload
+from scheduler.analysis.workloads.summaries import find_controller, summarize_workload
+from scheduler.engine.controllers.pod_revisions import has_current_template
 from scheduler.engine.objects import ObjectKey, Pod, Workload, copy_without_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.state.disruption import is_ready
@@ -52,7 +53,7 @@ class KnownFailures:
         controller, old, new = after.cluster.get(*owner), before.cluster.get(*key), after.cluster.get(*key)
         if not (isinstance(controller, Workload) and isinstance(old, Workload) and isinstance(new, Workload)):
             return ""
-        if old.spec != new.spec or not has_current_template(owner, controller, pod):
+        if old.spec != new.spec or not has_current_template(after.cluster.objects, owner, controller, pod):
             return ""
         if owner not in self._causes:
             failure = find_repeated_failure(self._source, key, get_pod_spec(controller))
@@ -68,7 +69,9 @@ def find_repeated_failure(state: SimulationState, key: ObjectKey, spec: Manifest
     failing, ready, sameness = {}, set[str](), dict[ObjectKey, bool]()
     for pod in summarize_workload(state, key).pods:
         controller = state.cluster.get(*owner) if (owner := controller_of(pod)) else None
-        if owner is None or not isinstance(controller, Workload) or not has_current_template(owner, controller, pod):
+        if owner is None or not isinstance(controller, Workload):
+            continue
+        if not has_current_template(state.cluster.objects, owner, controller, pod):
             continue
         old = get_pod_spec(controller)
         if owner not in sameness:
