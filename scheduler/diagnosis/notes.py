@@ -64,6 +64,7 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
     nodes, explained = list_nodes(evidence.state), Counter[str]()
     reserved = [node for node in nodes if any(map(_is_reservation, node.taints))]
     inputs = evidence.state.cluster.get_version("Node"), evidence.state.settings.behavior.is_classic
+    _snapshot = evidence.state.cluster.peek_snapshot()  # held, so that all workloads share its columns
     for key, summary in evidence.workloads.items():
         note = None
         with suppress(Invalid):

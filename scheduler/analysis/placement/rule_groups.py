@@ -68,5 +68,6 @@ def find_uneven_record(records: Iterable[TopologyRecord]) -> TopologyRecord | No
 
 def count_uneven_workloads(state: Simulation) -> int:
     """Count the workloads whose scheduled pods are spread less than they ask."""
+    _snapshot = state.cluster.peek_snapshot()  # held, so that all workloads share its columns
     replicas = (summary.pods for summary in summarize_workloads(state).values() if summary.scheduled > 1)
     return sum(find_uneven_record(list_spreading_records(state, pods)) is not None for pods in replicas)
