@@ -82,6 +82,7 @@ def test_an_edited_import_keeps_them(admin_client, home, sent):
     assert summarize(load("shop")) == EXPECTED
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("command", [["diagnose"], ["explain"], ["what_if", "scale-down"]])
 def test_a_command_uses_them_without_storing_them(capsys, tmp_path, monkeypatch, flags, cluster, command):
     inputs, read_input = [], OfflineCommand.read_input

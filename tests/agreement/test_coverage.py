@@ -143,6 +143,7 @@ def test_a_kind_that_old_roles_and_dumps_lack_matters_only_where_pods_use_it(
     assert ask(*written(tmp_path, build_objects(annotations))) == (verdict, True)
 
 
+@pytest.mark.slow
 @pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "kind"),

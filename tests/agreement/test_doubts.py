@@ -27,6 +27,7 @@ SYSTEM_POD = merge_patch(pod("dns", "b", serviceAccountName="dns"), {"metadata":
 SCRUBBED = [node("a"), node("b"), *WEB, SYSTEM_CLASS]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "verdict"),
     [
@@ -65,6 +66,7 @@ def test_only_a_kind_that_could_decide_is_missed(kind, release, fields, named):
     assert word_for_page(result).summary.endswith("tick “The files are complete”.") == bool(named)
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(("options", "verdict"), [((), "unknown"), (("--complete",), "ok")])
 def test_an_import_says_once_that_its_files_are_complete(options, verdict, tmp_path, capsys):

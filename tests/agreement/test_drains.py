@@ -98,6 +98,7 @@ def test_the_admin_says_if_a_forecast_takes_too_long(admin_client, monkeypatch):
     )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kind", "action", "verdict"),
     [

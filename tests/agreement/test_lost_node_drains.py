@@ -144,6 +144,7 @@ def test_deleting_a_workload_in_the_admin_does_not_force_its_pods(admin_client):
     assert store.state_at(cluster.pk).pods["default/db-0"].is_terminating
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("case", "is_forced"), [("healthy", False), ("lost-long-ago", True)])
 def test_a_forced_deletion_is_called_one(admin_client, case, is_forced):
     cluster = create_shop(CASES[case][0])
@@ -183,6 +184,7 @@ def test_no_fix_counts_on_a_pod_leaving_a_lost_node(db, first, is_offered):
     assert (("Pod", "default", "db-0") in edited) == is_offered
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("commands", [("lose", "drain"), ("drain", "lose")])
 def test_a_loss_and_a_drain_together_force_nothing(admin_client, commands):
     cluster = create_shop(CASES["healthy"][0])

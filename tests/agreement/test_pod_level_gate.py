@@ -43,6 +43,7 @@ def test_adding_them_to_a_template_replaces_no_pod():
     assert (result.verdict, [row.name for row in result.workloads if row.status == "updated"]) == ("ok", [])
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(("version", "objects", "pending"), [("1.33", [], 0), ("1.33", [WITNESS], 5), ("1.34", [], 5)])
 def test_imports_edits_clients_and_controllers_agree(version, objects, pending):

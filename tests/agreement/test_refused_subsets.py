@@ -144,6 +144,7 @@ def anonymise(objects):
     return anonymise_cluster(deepcopy(objects), {}, Settings())[0]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("rewrite", [list, redact, anonymise])
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("index", range(3))
@@ -181,6 +182,7 @@ def test_the_page_saves_a_long_image_whole(admin_client):
     assert next(find_templates(UnitedDeployment.objects.get().manifest))["spec"]["containers"][0]["image"] == image
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(("column", "value"), [("image", ""), ("memory_request", "1GB")])
 def test_the_admin_refuses_a_value_in_its_row(admin_client, column, value):

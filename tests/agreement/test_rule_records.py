@@ -88,6 +88,7 @@ def is_rule_of(verdict, path, item):
     return subject.startswith(start) and term.get("topologyKey", "pool") in subject
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_verdict_holds_without_the_rule_and_is_the_same_everywhere(seed, admin_client, capsys):
     rules, objects = build_objects(seed)

@@ -97,6 +97,7 @@ def ask(capsys, tmp_path):
     return call
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", DECIDING)
 @pytest.mark.parametrize("command", ["diagnose", "explain", "simulate"])
 def test_an_object_that_may_decide_is_named(ask, command, name):
@@ -109,6 +110,7 @@ def test_json_has_the_doubt(ask, command):
     assert SPREAD_DOUBT in ask(f"{command} -o json", DECIDING["spread"][0])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", HARMLESS)
 def test_an_object_that_cannot_decide_is_not_named(ask, name):
     assert "warnings" not in json.loads(ask("simulate -o json", [WEB, *HARMLESS[name]]))

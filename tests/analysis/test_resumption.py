@@ -68,6 +68,7 @@ def test_a_terminating_pod_on_an_unreachable_node_stops_once_the_node_is_back():
     assert not play(state, back | {"status": {"conditions": [condition("Ready", "True", 0)]}}).pods
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("lost", "ready", "seconds"),
     [

@@ -18,6 +18,7 @@ def build_united(zone, kind):
     return manifest
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("kind", "is_recreated"), [("cloneSet", True), ("deployment", True), ("deployment", False)])
 def test_reserved_pods_that_start_are_no_rollout(kind, is_recreated):
     world = World()

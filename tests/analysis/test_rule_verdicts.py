@@ -65,6 +65,7 @@ def list_fixes(manifests):
     return {tried.fix.kind: tried for tried in find_pattern_fixes([summarize(manifests).pattern])}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("text", VERDICTS)
 def test_a_rule_gets_its_verdict(text):
     assert judge_rule(summarize(VERDICTS[text]).pattern.records[0]).text == text
@@ -125,6 +126,7 @@ def test_a_label_that_no_node_has_puts_the_other_constraint_out_of_action():
     assert list_fixes(manifests)["correct-rule"].fix.title == "Remove its spread over `rack`"
 
 
+@pytest.mark.slow
 def test_pods_on_their_preferred_node_are_not_called_crowded():
     manifests = [node(), FAST, *deploy("bbbbbba", affinity=prefer_pool("fast"))]
     assert "spread" not in list_fixes(manifests)

@@ -168,6 +168,7 @@ async def test_no_request_waits_for_a_forecast():
     assert (others, load.ShareProcess.other_requests) == ([0, 1], 0)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", ["frame.json", "late-frame.json"])
 async def test_each_cluster_has_its_own_turns_for_status_lines_and_forecasts(settings, path):
     settings.PODIUM_EXPENSIVE_REQUESTS = 2

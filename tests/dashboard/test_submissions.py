@@ -70,6 +70,7 @@ def test_an_upload_of_an_expired_session_is_told_so(browser):
     assert (answer.status_code, "nothing was saved" in answer.json()["error"]) == (403, True)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("address", "fields", "model"),
     [

@@ -18,6 +18,7 @@ def template(cpu):
     return {"spec": {"containers": [{"name": "app", "image": "app:1", "resources": {"requests": {"cpu": cpu}}}]}}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "gate", "status"),
     [

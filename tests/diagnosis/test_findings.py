@@ -69,6 +69,7 @@ def test_healthy_or_changing_state_raises_no_alarm(diagnose, name):
     assert (exit_code, [finding["status"] for finding in report["findings"]]) == (0, statuses)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "exit_code"),
     [

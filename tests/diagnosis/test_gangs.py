@@ -70,6 +70,7 @@ def test_a_met_or_unenforced_minimum_changes_nothing(answer, needed, config):
     assert "PodGroup" not in text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("scheduler", ["default-scheduler", "batch"])
 @pytest.mark.parametrize(("cpu", "problems"), [("2", 1), ("1", 2)])
 def test_a_gang_explains_only_the_refusals_that_its_room_causes(answer, scheduler, cpu, problems):

@@ -46,6 +46,7 @@ def list_new_volumes(fix):
     return [edit["key"][2] for edit in fix["edits"] if edit["type"] == "create"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("policy", POLICIES)
 @pytest.mark.parametrize("storage_class", ["", "static"], ids=["immediate", "first consumer"])
 def test_three_waiting_claims_get_three_volumes(policy, storage_class):
@@ -143,6 +144,7 @@ def test_a_template_that_excludes_a_subset_is_widened_first(simulate):
     assert "Fix: Allow nodes with site=site-b as well in the shared template." in text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("expression", [{"operator": "NotIn", "values": ["site-b"]}, {"operator": "DoesNotExist"}])
 def test_the_requirement_is_removed_from_the_template_and_not_by_a_patch(expression):
     manifests = exclude_subset(**expression)

@@ -34,6 +34,7 @@ def stack_replicas(**spec):
     return [*NODES, owner, *(assigned(f"web-{number}", owner, **spec) for number in range(2))]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("rule", RULES)
 def test_an_uneven_spread_names_what_fills_the_empty_node(answer, rule):
     text = answer([*stack_replicas(**RULES[rule]), FILLER])

@@ -49,6 +49,7 @@ def load(tmp_path):
     return lambda objects: read(written(tmp_path, objects)[1:], None).load_simulation()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("reason", "summary", "kinds"),
     [

@@ -46,6 +46,7 @@ def test_a_clone_set_is_past_its_partition_only_if_it_has_too_few_old_pods(diagn
     assert text in json.dumps(report)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kind", "spec", "ordinals"),
     [

@@ -133,6 +133,7 @@ def test_a_budget_that_other_failures_break_is_not_blamed_on_preemption(answer):
     assert "did not hold" not in answer(objects, "diagnose")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("command", ["diagnose --fixes", "explain web-0 --fixes"])
 def test_victims_are_offered_a_priority_above_their_preemptors(answer, command):
     text = answer(build_victims(2), command)

@@ -12,6 +12,7 @@ from tests.diagnosis import objects as real
 from tests.diagnosis.subset_cases import COUNTS_ERROR, KEY, build_changed_dump, build_united
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("replicas", "than"), [(0, "greater"), (2, "greater"), (5, "less")])
 def test_diagnose_and_explain_give_the_error_of_the_controller(diagnose, answer, replicas, than):
     manifests = build_changed_dump(replicas=replicas)

@@ -186,6 +186,7 @@ def test_a_running_one_gets_fixes_for_its_placement(capsys, tmp_path):
     assert "By subset: 2 of 2 in a and 2 of 2 in b." in ran.out
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("code", SUBSET_CASES)
 def test_a_dump_shows_how_it_differs_from_what_was_asked(code):
     build, text = SUBSET_CASES[code]
@@ -222,6 +223,7 @@ def test_what_a_server_adds_or_respells_is_no_difference():
     assert diagnose(load_simulation(change_dump("Deployment", store), None)) == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", KINDS)
 def test_no_step_of_a_rollout_is_a_difference(kind):
     rollout = SettlingRun(settle(build_united(kind=kind)), max_steps=500)

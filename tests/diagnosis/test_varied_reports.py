@@ -125,6 +125,7 @@ def add_strict_budget(objects):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("vary", "expected"),
     [

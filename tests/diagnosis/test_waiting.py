@@ -67,6 +67,7 @@ def test_a_pod_that_fits_after_a_change_waits_for_its_backoff(diagnose, objects,
     assert f"It fits now: {sign}. It probably waits for its backoff, at most 10s." in finding["text"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "objects",
     [
@@ -108,6 +109,7 @@ def test_a_message_that_a_change_has_outdated_does_not_override_the_simulation(d
     assert diagnose(objects)["web"]["code"] in ("node-cordoned", "terminating")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("others", "code"),
     [

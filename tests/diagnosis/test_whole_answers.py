@@ -23,6 +23,7 @@ def build_rollout(cpu):
     return [node(), owner, old, new, *pods, unschedulable("new-0", new, cpu=cpu)]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("cpu", "has_room"), [("1300m", True), ("2", False)])
 def test_a_rollouts_strategy_is_blamed_only_if_all_new_pods_fit(answer, cpu, has_room):
     text = answer(build_rollout(cpu), "diagnose --fixes")

@@ -41,6 +41,7 @@ def build_on_one_node(spec):
     return build
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("build", "sentence"),
     [

@@ -203,6 +203,7 @@ CASES = {
 }  # fmt: skip
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", CASES)
 def test_the_blocker_the_nearest_nodes_and_the_parties(name):
     objects, code, nearest, parties = CASES[name]

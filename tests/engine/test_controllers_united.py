@@ -26,6 +26,7 @@ def test_replicas_are_spread_over_subsets_and_scheduled_there(kind):
     assert (status["replicas"], status["readyReplicas"], status["updatedReadyReplicas"]) == (5, 5, 5)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", KINDS)
 def test_it_is_scaled(kind):
     world = World()
@@ -199,6 +200,7 @@ def test_contradicting_numbers_change_nothing():
 SETTLED = [case for case in load("cases") if "ud" in case.path.stem.split("-") and "error" not in case.spec["expect"]]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", SETTLED, ids=lambda case: case.path.stem)
 def test_public_questions_end_with_the_settled_numbers_of_scheduled_pods(case):
     world = World(nodes=0)

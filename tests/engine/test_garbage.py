@@ -62,6 +62,7 @@ def test_deletions_are_completed_when_controllers_start(name):
     assert describe_world(world) == left
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", [name for name in CASES if "controller" not in name])
 def test_an_advanced_stateful_set_keeps_the_same_claims(name):
     steps, left = CASES[name]
@@ -190,6 +191,7 @@ def test_a_fork_and_a_preview_leave_the_original_as_it_is():
     assert describe_world(play([delete(A)], world)) == ""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(12))
 def test_pods_that_own_each_other_survive_every_way_to_lose_one(seed):
     chance = random.Random(seed)

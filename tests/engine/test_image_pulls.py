@@ -33,6 +33,7 @@ def world():
     return world
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("pod", "status"),
     [

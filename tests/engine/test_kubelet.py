@@ -166,6 +166,7 @@ def test_a_job_that_never_gives_up_does_not_fill_the_log(template):
     assert len(world.log) < 2000
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "kind", ["Deployment", "ReplicaSet", "StatefulSet", "AdvancedStatefulSet", "CloneSet", "DaemonSet"]
 )

@@ -66,6 +66,7 @@ DB = {"app": "db"}
 ZONED = {"zone": "a"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("plugin", "waiting", "kind", "action", "old", "new", "queue"),
     [

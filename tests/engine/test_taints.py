@@ -11,6 +11,7 @@ from tests.engine.builders import a_cycle, a_node, a_pod, raw_scores
 from tests.engine.vectors import rows
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("row", rows("tables", "tolerations"), ids=str)
 def test_tolerations(row):
     tolerations = msgspec.convert(row["tolerations"] or [], list[Toleration])

@@ -30,6 +30,7 @@ def find_fixes(manifests, kinds=()):
     return find_placement_fixes(state, next(iter(state.pods.values())), kinds)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", PLACED)
 def test_the_fixes_that_work_on_a_real_control_plane_move_a_pod(case):
     tried = find_fixes(PLACED[case][0], [PLACED[case][1]])[0]

@@ -37,6 +37,7 @@ def test_prompts_are_shown_when_the_output_is_piped(api, plugin, capfd):
     assert capfd.readouterr() == ("", "Enter the code ABCD\n")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("version", "mode", "find", "typed"),
     [
@@ -127,6 +128,7 @@ def test_a_missing_plugin_shows_its_install_hint(api, plugin):
         get_status(api)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
@@ -202,6 +204,7 @@ def write_kuberc(directory, policy):
 ALLOW = "credentialPluginPolicy: Allowlist\ncredentialPluginAllowlist: "
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("policy", "words"),
     [

@@ -31,6 +31,7 @@ def nested(levels):
     return '{"a":' * levels + "1" + "}" * levels
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("content", "fault"),
     [

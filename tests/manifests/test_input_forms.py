@@ -62,6 +62,7 @@ def test_pasted_errors_are_reported_and_line_numbers_are_kept():
     assert faults(f"{POD}$ ls\n  nodeSelector: {{a: b}}\n")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("dump", [yaml.dump, json.dumps])
 @pytest.mark.parametrize("first", ["", "  ", "> "])
 @pytest.mark.parametrize(

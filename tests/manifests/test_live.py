@@ -48,6 +48,7 @@ def test_a_status_that_cannot_be_read_costs_nothing_else(api, status, body):
     assert (report.total.taken, report.warnings) == (6, [UNREAD_AUTOSCALER_STATUS])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("status", "options", "is_dumped", "expected"),
     [

@@ -93,6 +93,7 @@ def test_other_public_data(folder):
     assert [str(fault) for fault in report.faults] == []
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize("sample", [sample for sample in SAMPLES if sample.file], ids=lambda sample: sample.slug)
 def test_shipped_sample_imports_without_fault(sample):

@@ -31,6 +31,7 @@ def test_only_quantities_are_trimmed():
     assert (container["resources"]["limits"]["cpu"], container["env"][0]["value"]) == ("1", " 1")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("kind", "field"), [("Pod", "containers"), ("Deployment", "initContainers")])
 @pytest.mark.parametrize("version", ["1.33", "1.34", "1.35"])
 def test_only_1_34_drops_an_unsupported_restart_policy(capsys, tmp_path, kind, field, version):

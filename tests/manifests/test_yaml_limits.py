@@ -91,6 +91,7 @@ async def test_the_texts_of_one_request_share_a_limit():
         await BoundedBodies(parse_fields)(scope | {"fields": 6}, None, None)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("call", ["yaml.safe_load", "yaml.load_all", "yaml.compose", "msgspec.yaml.decode"])
 def test_the_linter_bans_other_loaders(call):
     pytest.importorskip("ruff")

@@ -176,6 +176,7 @@ def test_every_picture_is_shown():
     assert set((ROOT / "docs/img").resolve().iterdir()) <= {target for _, target, _ in list_links()}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("sample", [one for one in SAMPLES if one.file], ids=lambda one: one.slug)
 def test_a_sample_holds_only_what_podium_knows(sample):
     reader = Reader()

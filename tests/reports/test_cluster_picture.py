@@ -93,6 +93,7 @@ def test_equal_requests_have_equal_lengths_up_to_24_nodes(size):
     assert min(lengths.values()) == pytest.approx(max(lengths.values()), abs=0.001)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("size", "cpu"), [(4, 100), (14, 0), (30, 100), (30, 0)])
 def test_a_plan_keeps_heights_and_puts_arrivals_last_in_their_order(size, cpu):
     before = [node(pods("web", cpu), f"n{at}", zone="ab"[at % 2]) for at in range(size)]

@@ -405,6 +405,7 @@ def test_a_readiness_gate_needs_a_pod_that_has_passed_it(passed, verdict):
     assert ask(NODES + live, "apply", [web]).verdict == verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("metadata", "tool", "verdict"),
     [
@@ -548,6 +549,7 @@ def test_always_allow_frees_an_unready_pod_only_where_the_field_exists(version, 
     assert len(find_binding_budgets(state.pods["default/web-0"], EvictionApi(state))) == binding
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("expression", "verdict"),
     [

@@ -46,6 +46,7 @@ def test_only_a_patch_knows_a_constraint_by_its_topology_key(tool, constraints):
     assert merged["spec"]["template"]["spec"][SPREAD] == constraints
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("release", "path"),
     [

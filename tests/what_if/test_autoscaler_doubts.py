@@ -147,6 +147,7 @@ def test_digests_show_whether_a_redacted_value_causes_drift(script, note, verdic
     assert release_with_digests(a_cluster(*redact(build("a", "x"))), build(script, note)) == verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("selector", "helper", "verdict"),
     [

@@ -95,6 +95,7 @@ STUCK_CLAIM = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "doubt"),
     [

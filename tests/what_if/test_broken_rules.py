@@ -24,6 +24,7 @@ def test_a_rollout_counts_the_old_pods_and_ends_skewed():
     assert (result.verdict, result.summary.partition(". ")[2]) == ("ok", f"{SKEWED} (1 on n1, 0 on n2, 2 on n3).")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "rule",
     [

@@ -32,6 +32,7 @@ def ask(capsys, tmp_path):
     return ask
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("manifest", "options", "expected"),
     [

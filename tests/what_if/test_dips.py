@@ -73,6 +73,7 @@ def test_a_cut_is_deliberate_if_the_release_deletes_the_autoscaler():
     assert (found, find(result, "web").after) == (("ok", 2), 2)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("annotations", "tool", "expected"),
     [

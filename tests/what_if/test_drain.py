@@ -192,6 +192,7 @@ def drain_in_turn(objects, **fields):
     return ask([*nodes, *objects], "drain", nodes=tuple("abcd"), **fields)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "status"),
     [

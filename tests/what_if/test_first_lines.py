@@ -21,6 +21,7 @@ RECREATE = {"strategy": {"type": "Recreate"}}
 CLUSTER = [*zoned_nodes(), *running(WEB, "a1", "b1", "c1"), DB, pod("tool", "a1")]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("release", "effect"),
     [

@@ -99,6 +99,7 @@ def test_openyurt_is_named(capsys, tmp_path, command, others):
     assert "OpenYurt's UnitedDeployment (apps.openyurt.io) is not simulated" in ran.err
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "rolling",
     [{"podUpdatePolicy": "InPlaceOnly", "maxSurge": 1}, {"podUpdatePolicy": "InPlace"}, {"maxUnavailable": 0}],
@@ -109,6 +110,7 @@ def test_a_strategy_that_openkruise_refuses_fails(rolling):
     assert result.workloads[0].cause.startswith("The workload of subset a cannot be updated: spec.updateStrategy")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("change", "verdict"),
     [

@@ -78,6 +78,7 @@ def check_undecided(build, question):
     assert reads_cluster_values(mask(first), question)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", RELEASES)
 def test_a_release_reads_no_masked_value(name):
     check_undecided(build_cluster, release(RELEASES[name]))

@@ -121,6 +121,7 @@ def list_codes(result):
 WEB, BOTH = [deployment("web", 2, "3")], ("big:1:5", "small:1:5")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("args", "added", "is_estimate"),
     [
@@ -163,6 +164,7 @@ def test_a_failure_is_unknown_if_another_group_might_have_taken_the_rival(expand
     assert ask(objects, "apply", release, node_groups=("big:1:5", "small:1:2")).verdict == verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("flag", "cpu", "verdict"),
     [

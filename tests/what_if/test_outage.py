@@ -35,6 +35,7 @@ def test_a_deployment_recovers_after_detection_and_its_toleration():
     assert (result.nodes_added, result.nodes_removed) == (0, [])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "verdict"),
     [

@@ -16,6 +16,7 @@ def build_cluster(*others, kind="Deployment"):
     return [node("a"), node("b"), node("c"), priority_class("high", 5000), *ledger, *others]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
 @pytest.mark.parametrize(("allowed", "is_broken"), [(1, True), (2, False), (None, False)])
 def test_a_failing_release_names_the_preemptor_and_a_budget_that_it_breaks(kind, allowed, is_broken):

@@ -48,6 +48,7 @@ def decide(objects, release):
     return verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("label", [GKE_POOL, f"{AKS}agentpool", "eks.amazonaws.com/nodegroup"])
 @pytest.mark.parametrize(("kind", "fields"), QUESTIONS)
 def test_a_quiet_pool_without_room_fails_on_todays_nodes(label, kind, fields):
@@ -84,6 +85,7 @@ def test_a_failure_that_no_new_node_would_cure_is_plain(cluster, kind, fields):
     assert (result.verdict, "--node-group" in result.summary) == ("fails", False)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("cluster", [AUTOPILOT, {"pool": "nap-e2-1"}])
 @pytest.mark.parametrize(("kind", "fields"), QUESTIONS)
 def test_it_is_unknown_where_gke_makes_a_node_for_the_pod(cluster, kind, fields):
@@ -95,6 +97,7 @@ def test_autopilot_is_considered_for_any_number_of_workloads(monkeypatch):
     assert ask(a_cluster(**AUTOPILOT), "apply", WEB).verdict == "unknown"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "verdict"),
     [
@@ -109,6 +112,7 @@ def test_autopilot_makes_nodes_of_any_size_but_not_with_any_label(spec, verdict)
     assert decide(a_cluster(**AUTOPILOT), deployment("web", 1, "8", **spec)) == verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("others", "spec", "verdict"),
     [
@@ -178,6 +182,7 @@ def an_azure_cluster(zone="west-1", disk_zone="west-1", **class_spec):
     return [*pool, node("a", zone, labels=labels), pod("busy", "a", "2")]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("label", "value"), [("cluster", "mc"), ("mode", "user"), ("ebpf-dataplane", "cilium")])
 def test_a_daemon_set_that_selects_azures_labels_takes_room_on_new_nodes(label, value):
     agent = workload("DaemonSet", "agent", cpu="1500m", nodeSelector={AKS + label: value})
@@ -211,6 +216,7 @@ def test_an_azure_disk_gets_a_node_in_its_zone(zone, disk_zone):
     assert decide([*an_azure_cluster(zone, disk_zone), *disk], deployment("web", 1, "3", **mounting("data"))) == "ok"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("disk", "needed", "verdict"), [({}, "60Gi", "ok"), ({}, "90Gi", "fails"), ({"size": "160Gi"}, "90Gi", "ok")]
 )

@@ -65,6 +65,7 @@ def test_changed_parameter_of_a_storage_class_is_seen_or_unknown(key, value, ver
     assert found == (verdict if key == b"key" else "unknown")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("key", KEYS)
 @pytest.mark.parametrize(("value", "verdict"), [("shop", "ok"), ("bank", "fails")])
 def test_conflict_over_an_annotation_is_seen_or_unknown(key, value, verdict):
@@ -76,6 +77,7 @@ def test_conflict_over_an_annotation_is_seen_or_unknown(key, value, verdict):
     assert found == (verdict if key == b"key" else "unknown")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("expression", "keep", "verdict", "when_redacted"),
     [

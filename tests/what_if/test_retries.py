@@ -69,6 +69,7 @@ def test_skipping_retries_changes_no_decision_or_cycle_number(seed, monkeypatch)
     assert set(some) <= set(every)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("version", VERSIONS)
 def test_a_backlog_of_unequal_pods_takes_a_few_cycles_for_each(version):
     steps = [arrive(f"p{number}", 1, 10, 3000 + number, nodeSelector={ZONE: "a"}) for number in range(12)]

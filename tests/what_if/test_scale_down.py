@@ -68,6 +68,7 @@ def scheduled(schedule, duration):
     return {"nodes": "0", "schedule": schedule, "duration": duration}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("disruption", "reason"),
     [
@@ -254,6 +255,7 @@ OLD = "2026-05-04T09:00:00Z"
 ON_COMPLETION = web("n1", annotations={SAFE_TO_EVICT: "on-completion"})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "reason"),
     [

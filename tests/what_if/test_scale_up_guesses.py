@@ -18,6 +18,7 @@ def ask_with(dropped, manifest, **options):
     return ask(objects, "scale-up", [release(manifest)], like=["a"], **options)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("dropped", "manifest", "kept"),
     [

@@ -114,6 +114,7 @@ def in_kube_system(objects):
     return [one | {"metadata": one["metadata"] | {"namespace": "kube-system"}} for one in objects]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "blocker"),
     [

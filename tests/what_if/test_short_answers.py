@@ -164,6 +164,7 @@ def test_a_comparison_names_the_changes_and_does_not_reassure_despite_a_doubt():
     assert compare_states(run.before, run.after, doubts=["Unsure."]).summary == f"{changes} The outcome is unknown."
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("code", "lead"),
     [

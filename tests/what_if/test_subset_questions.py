@@ -133,6 +133,7 @@ def build_repelling(replicas):
     return manifest
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("build", "replicas"), [(build_overlapping, 3), (build_unequal, 2), (build_repelling, 0)])
 def test_the_room_of_competing_subsets_can_be_filled(ask, build, replicas):
     (row,) = json.loads(ask("apply -o json", [], build(replicas)))["workloads"]
@@ -141,6 +142,7 @@ def test_the_room_of_competing_subsets_can_be_filled(ask, build, replicas):
     assert row["more_replicas_limit"] == "search"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("settings", "ordinals"),
     [({"b": {"name": "c"}}, ["0", "1"]), ({"b": {"replicas": 1}}, ["1"]), ({"replicas": 2}, [])],

@@ -31,6 +31,7 @@ def decide(state, manifests, **fields):
     return Analysis(state, Question("apply", read(manifests), seeds=1, **fields), suggests_fixes=False).answer().verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("manager", "operation", "options", "verdict", "named"),
     [

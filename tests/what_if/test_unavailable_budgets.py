@@ -128,6 +128,7 @@ def test_an_outage_is_not_held():
     assert ask(build_cluster(build_budget(maxUnavailable=0)), "outage", nodes=("n1",)).verdict == "ok"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("guard", "release", "is_open"),
     [

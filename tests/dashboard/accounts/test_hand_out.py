@@ -273,6 +273,7 @@ CREATIONS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("way", CREATIONS)
 def test_a_classmate_cannot_delete_what_a_student_creates(teacher, way):
     a_cluster(1, 0, 0, "open")

@@ -270,6 +270,7 @@ def test_an_import_that_stores_nothing_has_failed(api):
     assert read_error(ApiClient(create_user("other", "operator")).get(f"/imports/{job['id']}"), 404)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("options", [{}, {"keyed_draws": True}, {"keyed_draws": False}])
 def test_an_empty_cluster_has_keyed_draws_by_default_and_an_import_if_asked(api, options):
     run_import(api, a_file(), **options)

@@ -208,6 +208,7 @@ async def test_a_deleted_cluster_closes_its_sockets(cluster):
     assert not await sync_to_async(Cluster.objects.exists)()
 
 
+@pytest.mark.slow
 async def test_a_cluster_deleted_during_a_frame_closes_its_sockets(cluster, monkeypatch):
     def lose_cluster(*arguments):
         services.cluster_delete(cluster.pk)
@@ -263,6 +264,7 @@ async def test_a_closed_socket_leaves_its_group(cluster):
     assert not get_channel_layer().groups.get(group_of(cluster.pk))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("task", ["send", "poll"])
 async def test_a_failing_task_is_logged_and_closes_the_socket(cluster, monkeypatch, caplog, task):
     def fail(*args):
@@ -331,6 +333,7 @@ def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
     assert count_queries(range(2)) >= count_queries(range(2, 10)) == count_queries(range(10, 11))
 
 
+@pytest.mark.slow
 async def test_each_unannounced_change_of_the_run_state_is_sent_once(cluster, monkeypatch):
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.02)
     monkeypatch.setattr(FrameConsumer, "remind", AsyncMock())  # a poll may fall between a frame and its acknowledgement

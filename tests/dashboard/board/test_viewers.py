@@ -102,6 +102,7 @@ MODEL, STAFF = "django.contrib.auth.backends.ModelBackend", f"{__name__}.StaffBa
 ALLOW_ALL = "django.contrib.auth.backends.AllowAllUsersModelBackend"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("engine", ["db", "cache", "signed_cookies"])
 @pytest.mark.parametrize(
     ("backend", "fields", "later_settings", "is_logged_in"),

@@ -64,6 +64,7 @@ def test_with_its_name_the_cluster_and_its_log_are_gone(cluster):
     assert (Cluster.objects.count(), Event.objects.count()) == (0, 0)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("permissions", "method", "address"),
     [

@@ -10,6 +10,7 @@ pytestmark = pytest.mark.django_db
 LONG = "x" * 700
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("address", "hidden", "wrong"),
     [

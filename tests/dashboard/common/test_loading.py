@@ -10,6 +10,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefix
 BROWSER = {"Upgrade-Insecure-Requests": "1"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "headers", "min_pods", "is_shown"),
     [("", BROWSER, 2, True), ("", BROWSER, 3, False), ("", {}, 2, False), ("nodes.csv", BROWSER, 2, False)],

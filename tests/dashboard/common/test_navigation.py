@@ -12,6 +12,7 @@ def cluster(db):
     return a_cluster(nodes=1, pods=1)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "has_timeline"), [("", True), ("queue/", True), ("problems/", False), ("pods/", False)]
 )

@@ -112,6 +112,7 @@ def test_profiles_are_those_of_then(admin_client, lived):
     assert admin_client.get(f"/c/{cluster.name}/profiles/", {"at": then}).context["shared"].max_backoff_seconds == 10
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", ["profiles/", "time/"])
 def test_a_form_of_the_past_is_refused(admin_client, lived, path):
     cluster, then = lived

@@ -38,6 +38,7 @@ def test_what_is_not_there_in_a_cluster_that_is_keeps_its_menu(admin_client):
     assert "/queue/" not in admin_client.get("/c/none/pods/default/nobody/").content.decode()
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(
     ("address", "way"),

@@ -145,6 +145,7 @@ def test_the_table_beside_the_picture_has_no_colours_of_workloads(admin_client):
     assert {line["colour"] for line in frame["table"]["lines"]} == {0}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("lost", "added", "short_names"),
     [

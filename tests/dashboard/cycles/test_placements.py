@@ -188,6 +188,7 @@ def test_each_subset_has_a_block_whose_rules_do_not_count_against_the_others(loa
     assert list_rows(heatmap)[2][3].endswith(", and 1 other reason")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("taints", [[], TAINTS])
 @pytest.mark.parametrize("version", ["", "1.16"])
 def test_an_empty_node_has_the_reason_of_its_own_subsets_pods(load, taints, version):

@@ -166,6 +166,7 @@ def test_a_table_of_such_a_cycle_says_failed_in_the_place_of_numbers(cluster):
     assert (lines["node-1"]["NoReduce raw"], lines["node-1"]["NoReduce normalized"]) == ("3", "failed")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("rest", ["/", ".csv", "/nodes.json", "/topology.json"])
 def test_every_view_of_such_a_cycle_opens(cluster, rest):
     made = cluster(CLASSIC)

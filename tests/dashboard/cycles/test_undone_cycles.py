@@ -31,6 +31,7 @@ def cycles(client: Client, cluster: Cluster, **query: str):
     return client.get(f"/c/{cluster.name}/cycles/", query).context
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("query", [{}, {"outcome": "bound"}])
 def test_the_list_of_cycles_has_undone_ones_only_on_request_and_never_counts_them(admin_client, cluster, query):
     assert [row["record"].number for row in cycles(admin_client, cluster, **query)["rows"]] == [3, 2]

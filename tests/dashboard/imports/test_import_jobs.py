@@ -226,6 +226,7 @@ def test_imports_take_turns(browser, home, monkeypatch):
     assert [step["state"] for step in seen[0]] == ["wait"] * 4
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("place", [(Spool, "put"), (Staging, "add"), (Staging, "write"), (store, "checkpoint_save")])
 def test_full_disk_is_told_and_leaves_nothing(browser, monkeypatch, place):
     def full(*args):

@@ -128,6 +128,7 @@ def test_script_is_answered_in_json(browser):
     assert refused.json()["errors"]["file"][0]["message"] == "Choose a file, paste text, or pick a sample."
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "error"),
     [
@@ -266,6 +267,7 @@ def test_short_text_may_be_mended_in_place(browser):
     assert (Node.objects.count(), Pod.objects.count()) == (1, 1)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("content", [gzip.compress(BAD.encode()), BAD + "#" * (600 << 10)], ids=["gzip", "long"])
 def test_other_files_are_not_offered_for_mending(browser, content):
     job, _ = post(browser, file=a_file(content))

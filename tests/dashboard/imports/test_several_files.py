@@ -102,6 +102,7 @@ def test_the_messages_of_all_files_are_drawn(browser):
     assert "lacks memory" in text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "field", "data"),
     [

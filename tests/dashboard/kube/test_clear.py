@@ -59,6 +59,7 @@ def test_three_labs_with_clear_between_them_leave_nothing_behind(kube, watched):
     assert "options" not in list_names(kube, CONFIG_MAPS)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("has_edit", [False, True])
 def test_undo_of_clear_restores_the_leases_that_nobody_has_written_since(kube, has_edit):
     if has_edit:

@@ -303,6 +303,7 @@ def test_a_write_of_the_status_changes_nothing_else(kube):
     assert answer == created | status
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("first", "second"), ["ab", "ba"])
 def test_owners_that_differ_only_in_their_group_keep_their_dependents_apart(kube, cluster, first, second):
     switch_controllers(cluster.pk, True)

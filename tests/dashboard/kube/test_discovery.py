@@ -10,6 +10,7 @@ AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryLi
 BETA = AGGREGATED.replace("v2", "v2beta1")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("accept", "is_aggregated"),
     [

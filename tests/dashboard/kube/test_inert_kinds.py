@@ -223,6 +223,7 @@ def test_the_undo_command_takes_back_a_whole_helm_command(kube, undoes_a_step):
     assert [len(kube.get(path)["items"]) for path in (SECRETS, DEPLOYMENTS)] == [1, 0]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("media_type", ["application/json", "application/vnd.kubernetes.protobuf"])
 @pytest.mark.parametrize(
     ("error", "code", "text"), [(OperationalError, 503, "This request saved nothing."), (KeyError, 500, "server log")]

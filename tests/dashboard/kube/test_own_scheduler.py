@@ -191,6 +191,7 @@ def test_a_victims_deletion_is_a_preemption(cluster, kube, mine):
     assert Edit.objects.count() == edits
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_static", [False, True])
 def test_podium_provisions_or_binds_the_volume_that_a_scheduler_chooses(cluster, kube, mine, is_static):
     volumes = [a_volume("disk", "late")] * is_static

@@ -66,6 +66,7 @@ def test_pages_have_each_object_once(kube):
     assert names == ["p0", "p2", "p4"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "code", "message"),
     [

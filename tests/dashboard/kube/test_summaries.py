@@ -33,6 +33,7 @@ def change_container(**fields):
     return change_pods(containers=[{"name": "app", **fields}])
 
 
+@pytest.mark.slow
 def test_an_update_has_the_values_that_fit_and_are_not_sensitive(kube, cluster):
     kube.create(DEPLOYMENTS, build_deployment("web", resources={"requests": {"cpu": "2"}}))
     kube.create(PODS, build_pod("bare", nodeName="node-1"))

@@ -82,6 +82,7 @@ def test_a_volume_that_nothing_can_reclaim_stays_as_failed(kube, spec, policy, p
     assert list_events(kube) == [f"Warning VolumeFailed{policy}: {message}"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "provisioner"),
     [(CSI, ""), (LOCAL, "example.com/local"), (EBS, "kubernetes.io/aws-ebs"), ({"hostPath": {"path": "/tmp/a"}}, "")],
@@ -107,6 +108,7 @@ def test_a_failed_volume_serves_a_new_claim_only_once_it_is_freed(kube, referenc
     assert list_statuses(kube) == [{"phase": "Bound"}]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("provisioner", "event"),
     [

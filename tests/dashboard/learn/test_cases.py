@@ -398,6 +398,7 @@ def test_a_lesson_of_an_earlier_release_keeps_its_settings(school, text, keeps_c
     assert simulate_lesson(find_lesson("old").lesson).simulation.has_grace_periods
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("grace_periods", [True, False, msgspec.UNSET])
 def test_a_lesson_has_the_grace_periods_of_its_cluster(cluster, grace_periods):
     """They are unset in a cluster of an earlier release."""
@@ -420,6 +421,7 @@ def test_every_node_that_ties_is_correct(db, school):
     assert "which ties with" in school.get(Case.objects.get().get_absolute_url(), {"guess": "a"}).text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("ask", "accepted"), [("where", ["a", "b"]), ("victim", ["default/on-a", "default/on-b"])])
 def test_every_preemption_that_ties_is_correct(db, school, ask, accepted):
     victims = [a_pod(f"on-{name}", cpu="2", nodeName=name, priority=int(name == "c")) for name in "abc"]

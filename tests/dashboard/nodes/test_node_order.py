@@ -16,6 +16,7 @@ def list_names(text):
     return list(dict.fromkeys(re.findall(r"node-\d+", text)))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("numbers", [(1, 2, 10), range(1, 15)], ids=["rows", "picture"])
 def test_pages_order_nodes_by_their_numbers_and_downloads_as_kubectl_does(admin_client, numbers):
     names = [f"node-{number}" for number in numbers]

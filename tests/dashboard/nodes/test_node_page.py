@@ -11,6 +11,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 PAGE = "/c/c/nodes/a/"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("cpu", "slots", "is_cordoned", "ending"),
     [

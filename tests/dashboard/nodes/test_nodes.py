@@ -73,6 +73,7 @@ def naive(cluster, *labels):
     return {key: tuple(value) for key, value in found.items()}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("text", "labels"),
     [("zone", ("topology.kubernetes.io/zone",)), ("zone,pool", ("topology.kubernetes.io/zone", "pool")), ("", ())],

@@ -21,6 +21,7 @@ def cluster():
     return cluster
 
 
+@pytest.mark.slow
 def test_no_page_calls_it_cordoned(admin_client, cluster):
     for page in "nodes/", "nodes/new/", "nodes/new/lately/", "pods/default/web/", "problems/", "cycles/1/":
         response = admin_client.get(f"/c/demo/{page}", follow=True)

@@ -102,6 +102,7 @@ def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_sinc
     assert "The pod changed after attempt 2" in browser.get(POD).content.decode()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("cpu", "need"), [("50", ["50"]), ("1m", [])])
 def test_the_headline_of_an_edited_pod_does_not_give_its_old_request(browser, cluster, cpu, need):
     store_unchecked(cluster.pk, [a_pod("big", cpu=cpu)])

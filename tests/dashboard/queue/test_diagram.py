@@ -93,6 +93,7 @@ def test_reasons_without_room_share_the_last_group(load):
     assert list_titles(load())[4:] == [("Waits for enough example.org/r4", 1), ("3 other reasons", 3)]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("version", "has_early_pop"), [("1.16", False), ("1.34", True)])
 def test_only_a_recent_version_pops_early_and_has_an_arrow_for_errors(load, version, has_early_pop):
     cluster_id = create_cluster([a_pod("big", cpu="8")], 1, settings=set_version(Settings(), version))

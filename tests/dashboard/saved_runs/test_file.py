@@ -221,6 +221,7 @@ def test_the_form_selects_the_last_step_that_fits(admin_client, played, monkeypa
     assert admin_client.get(f"{address}file/", {"last": last}).headers["X-Steps"] == "2"
 
 
+@pytest.mark.slow
 def test_the_wait_of_a_pod_is_worded_as_on_the_board(file):
     cluster = play(create_cluster(a_node("small", cpu="1"), a_pod("big", cpu="2"), a_pod("quick", cpu="100m")))
     services.objects_apply(cluster.pk, [a_node("large", cpu="4")])

@@ -105,6 +105,7 @@ def test_the_caption_names_no_undone_cycle(admin_client):
     assert get(admin_client, cluster)["cycle"] == 1
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "query",
     [{}, {"at": 1}, {"open": "no/such/lane", "more": 1, "zoom": "9,x"}, {"lane": "edit:9"}, {"lane": "workload:a/b/c"}],

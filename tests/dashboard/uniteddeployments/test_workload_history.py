@@ -77,6 +77,7 @@ def test_a_partition_leaves_old_pods_in_its_lane(browser, admin_client):
     assert read_notes(history) == {"a": "1 old, 1 new", "b": "2 new"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("topology", "split", "note", "reasons"),
     [

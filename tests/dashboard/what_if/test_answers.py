@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefix
 SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "stringData": {"a": "private"}}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("message", "plain"),
     [
@@ -106,6 +107,7 @@ def test_an_unchanged_form_asks_the_same_question_again(operator, fields):
     assert (response.url, again.question) == (f"{PAGE}{job.pk + 1}/", job.question)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("number", ["0", "99", "x", "9" * 30])
 def test_an_analysis_that_does_not_exist_cannot_be_edited(operator, number):
     assert operator.get(PAGE, {"edit": number}).status_code == 404

@@ -98,6 +98,7 @@ def test_a_scenarios_values_stay_private_and_its_edits_keep_unread_fields(admin_
     assert (manifest["spec"]["unschedulable"], manifest["status"]["nodeInfo"]["osImage"]) == (True, "kept")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "message"),
     [
@@ -126,6 +127,7 @@ def test_the_current_profile_has_scores_too(admin_user, admin_client):
     assert admin_client.get(reverse("what-if-heatmap", args=("shop", job.pk)), {"name": "current"}).json()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("preset", "changes", "title"),
     [

@@ -303,6 +303,7 @@ def test_weights_are_tried_just_before_the_cycle_and_the_same_ones_are_refused(o
     assert store.state_at(cluster.pk, Edit.objects.get().end_seq).pods["default/new"].node_name == ""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("is_mirror", "name"), [(False, "rollout"), (True, "rollout-try")])
 def test_replicas_are_tried_here_or_in_a_branch_of_a_mirror(operator, is_mirror, name):
     cluster = DEMOS["rollout"]()

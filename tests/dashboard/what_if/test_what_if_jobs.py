@@ -70,6 +70,7 @@ def test_one_user_cannot_hold_all_unfinished_jobs(cluster, vera):
     assert start(cluster, user=create_user("ada")).state == "waiting"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("limit", "value", "kept"), [("MAX_STORED_JOBS", 2, 2), ("MAX_STORED_BYTES", 500, 1)])
 def test_only_a_users_own_oldest_jobs_are_evicted(cluster, vera, monkeypatch, limit, value, kept):
     monkeypatch.setattr(what_if_storage, limit, value)

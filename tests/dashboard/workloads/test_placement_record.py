@@ -26,6 +26,7 @@ def preempt(cluster):
     services.objects_apply(cluster.pk, [build.priority_class("high", 9), urgent])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("edit", "texts"),
     [

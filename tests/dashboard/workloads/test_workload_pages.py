@@ -132,6 +132,7 @@ def test_one_drain_is_simulated_on_request(browser, objects, tone, words):
     assert words in f"{check.title} {check.text}"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_mirror", [False, True])
 def test_a_drain_is_forecast_at_a_past_event_without_a_write(operator, is_mirror):
     cluster = create(*build_web("a1", "b1"))

@@ -259,6 +259,7 @@ def test_an_autoscaler_without_a_running_pod_adds_nothing_until_it_has_one():
     assert (len(world.added), world.pending) == (1, [])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "nodes", "pending"),
     [

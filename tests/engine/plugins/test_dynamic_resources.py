@@ -182,6 +182,7 @@ def test_selectors_have_the_values_that_kubernetes_gives_them():
     assert [text for text in (*SELECTORS, *UNCHECKED_SELECTORS) if evaluate_selector(text, device) is not True] == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("manifest", "feature"),
     [

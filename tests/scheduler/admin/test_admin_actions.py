@@ -74,6 +74,7 @@ def test_a_taint_is_added_to_many_nodes_and_replaces_one_of_its_key_and_effect(c
     assert {node.taints for node in Node.objects.filter(cluster=cluster)} == {"team=b:NoSchedule"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("cells", "message"),
     [
@@ -161,6 +162,7 @@ def test_the_deletion_of_a_node_tells_of_its_pods_and_requeues_them(cluster, adm
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("action", ["delete_selected", "requeue"])
 def test_all_rows_of_a_list_are_chosen_in_one_field(action, cluster, admin_client):
     objects_apply(cluster.pk, [a_pod(f"more-{place}") for place in range(20)])
@@ -279,6 +281,7 @@ def test_no_way_back_is_offered_over_what_somebody_else_did_in_between(cluster, 
     assert 'form="undo"' not in told
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("key", ["abc", "9" * 40, "-1", ""])
 def test_what_can_be_no_row_is_answered(key, cluster, admin_client):
     posted = {"action": "cordon", "_selected_action": [key]}

@@ -67,6 +67,7 @@ def test_nothing_is_forced_off_a_lost_node(cluster, admin_client):
     assert store.state_at(cluster.pk).pods["default/stranded"].is_terminating
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("action", ["drain", "delete_selected"])
 def test_a_forecast_that_takes_too_long_is_unknown(cluster, admin_client, monkeypatch, action):
     monkeypatch.setattr("scheduler.admin.editing.preview._MAX_SECONDS", -1)

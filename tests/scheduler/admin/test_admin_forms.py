@@ -174,6 +174,7 @@ def test_a_per_cent_sign_is_told_as_it_was_typed(cluster, admin_client):
     assert "100%%" not in answer.content.decode()
 
 
+@pytest.mark.slow
 def test_what_was_wrong_in_one_form_is_not_told_in_the_next(cluster, admin_client):
     pod = the_pod(cluster)
     wrong = save(admin_client, pod, containers=[("main", "", "lots", "", "", "0")])

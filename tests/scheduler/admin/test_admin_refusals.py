@@ -85,6 +85,7 @@ JOB = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("model", "manifest", "spec"),
     [(Pod, build_pod(), {"tolerations": [{"operator": "Exists"}]}), (KubeObject, JOB, {"parallelism": 2})],

@@ -83,6 +83,7 @@ def test_other_objects_and_profiles_are_shown_whole(cluster, viewer):
     assert whole(seen(viewer, Profile.objects.get(cluster=cluster, scheduler_name="batch"))[0]) == WEIGHTED
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("model", [Node, Pod, Profile])
 def test_there_is_nothing_to_write_in_and_what_is_sent_is_refused(model, cluster, viewer):
     url = page(model, "change", model.objects.filter(cluster=cluster).first().pk)

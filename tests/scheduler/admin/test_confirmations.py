@@ -145,6 +145,7 @@ def test_the_digest_does_not_depend_on_a_masked_value(cluster, client):
     assert digests[0] == digests[1] != ""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_admin", [True, False])
 def test_a_description_notices_another_users_change_and_keeps_the_input(cluster, admin_client, is_admin):
     address = page(Cluster, "change", cluster.pk) if is_admin else "/c/lab/edit/"

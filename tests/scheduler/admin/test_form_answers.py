@@ -35,6 +35,7 @@ def locate_deployment():
     return page(KubeObject, "change", KubeObject.objects.get(kind="Deployment").pk)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("label", ["bad key!", ""], ids=["invalid", "unreadable"])
 def test_a_pods_form_names_all_errors_at_once(cluster, admin_client, label):
     wrong = {"containers-memory_request": "1GB", "containers-image": "", "labels-key": label, "labels-value": "x"}
@@ -62,6 +63,7 @@ def test_a_message_names_an_object_by_its_kind(cluster, admin_client):
     assert strip_tags(*answer.context["messages"]).startswith("Changed Deployment default/web.")
 
 
+@pytest.mark.slow
 def test_the_search_takes_printed_names_and_whole_labels(cluster, admin_client):
     finish_run(cluster)
 

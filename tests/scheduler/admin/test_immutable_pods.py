@@ -43,6 +43,7 @@ def replace(client, pod, refusal, **fields):
     return client.post(page(Pod, "change", pod.pk), fields_of(refusal) | {"_replace": "1"} | fields)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_past", [False, True])
 @pytest.mark.parametrize(
     ("change", "priority"), [("high", 9), ("500", 500), ({"priorityClassName": "high"}, 9), ({"priority": 7}, 7)]
@@ -78,6 +79,7 @@ def test_masked_values_survive_and_stay_hidden(client):
     assert Pod.objects.get(name="one").manifest["spec"]["containers"][0]["env"] == CONTAINER["env"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("permissions", "priority", "words"),
     [
@@ -95,6 +97,7 @@ def test_a_replacement_that_would_be_refused_is_not_offered(client, permissions,
     assert BUTTON not in answer.text
 
 
+@pytest.mark.slow
 def test_replacing_notices_a_concurrent_change(admin_client):
     pod = add_pod()
     refusal = save(admin_client, pod, priority_class="high")
@@ -103,6 +106,7 @@ def test_replacing_notices_a_concurrent_change(admin_client):
     assert Pod.objects.get(name="one").priority == 1
 
 
+@pytest.mark.slow
 def test_the_owners_form_opens_with_the_change(admin_client):
     spec = {"selector": {"matchLabels": LABELS}, "template": TEMPLATE}
     pod = add_pod(build_object("apps/v1", "StatefulSet", "web", spec=spec), owner=("apps/v1", "StatefulSet"))
@@ -118,6 +122,7 @@ def test_the_owners_form_opens_with_the_change(admin_client):
         assert admin_client.get(page(KubeObject, "change", owner.pk), {"pod_change": text}).status_code == 200
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("owner", "words"),
     [

@@ -26,6 +26,7 @@ def add_taint(client, node, key):
     return run_action(client, Node, "add_taint", [node], _confirmed="1", **row)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("key", "state", "advice"),
     [(CORDON, {"is_cordoned": True}, "Uncordon it"), (PRESSURE, {"pressure": "True"}, "Change status.conditions")],

@@ -96,6 +96,7 @@ USES = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("first", USES)
 def test_after_any_wait_no_caller_waits_until_redis_answers(stop_redis, waits, first):
     with stop_redis():
@@ -111,6 +112,7 @@ def test_after_any_wait_no_caller_waits_until_redis_answers(stop_redis, waits, f
     wait_until(USES["notification"])
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("is_connected", [False, True])
 def test_a_step_is_computed_in_place_if_redis_hangs_as_its_tasks_are_sent(stop_redis, waits, monkeypatch, is_connected):
@@ -133,6 +135,7 @@ def test_a_step_is_computed_in_place_if_redis_hangs_as_its_tasks_are_sent(stop_r
         assert len(waits) == 1
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_import", [False, True])
 def test_a_job_runs_in_process_if_redis_hangs_as_it_is_sent(stop_redis, waits, monkeypatch, is_import):
     monkeypatch.setitem(transport._TRANSPORT_OPTIONS, "socket_timeout", 0.1)

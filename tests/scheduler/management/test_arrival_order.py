@@ -17,6 +17,7 @@ def build(kind, name, **spec):
     return job | {"kind": kind, "spec": {"schedule": "0 * * * *", "jobTemplate": {"spec": job["spec"]}}}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("filler", "vip"),
     [("Deployment", "Deployment"), ("Deployment", "Pod"), ("Pod", "StatefulSet"), ("CronJob", "ReplicaSet")],

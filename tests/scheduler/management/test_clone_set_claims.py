@@ -32,6 +32,7 @@ def build_objects(version="v1alpha1"):
     ]
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize("is_anonymised", [False, True])
 @pytest.mark.parametrize("version", ["v1alpha1", "v1beta1"])

@@ -100,6 +100,7 @@ def read_fix_command(capsys, *options):
     return shlex.split(next(line for fix in report["fixes"] for line in fix["commands"] if line.startswith(("k", "K"))))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_option", [True, False])
 def test_a_fix_names_the_kubeconfig_that_was_read(api, capsys, monkeypatch, tmp_path, is_option):
     monkeypatch.chdir(tmp_path)
@@ -124,6 +125,7 @@ def test_a_fix_does_not_name_the_default_kubeconfig(api, capsys, monkeypatch, tm
     assert "--kubeconfig" not in " ".join(read_fix_command(capsys))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("options", "has_path"),
     [("-o json", True), ("-o json --anonymise", False), ("-o markdown", False), ("-o markdown --kubeconfig {}", True)],

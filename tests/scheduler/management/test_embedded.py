@@ -45,6 +45,7 @@ def test_without_any_server_the_error_says_what_to_install(tmp_path, monkeypatch
         find_server()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("fallback", [False, True])
 def test_the_server_has_no_port_and_writes_nothing(tmp_path, monkeypatch, fallback):
     if fallback:

@@ -30,6 +30,7 @@ def a_default_class(name):
     return a_storage_class(name) | {"metadata": {"name": name, "annotations": {IS_DEFAULT[0]: "true"}}}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("command", "status"), [("simulate", 0), ("explain", 0), ("diagnose", 0), ("what_if drain node-1", 1)]
 )
@@ -92,6 +93,7 @@ def test_an_import_adds_nothing_unless_it_is_asked(capsys, tmp_path):
     assert (Node.objects.count(), classes.count()) == (2, 1)
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.usefixtures("no_redis")
 @pytest.mark.parametrize("own", ["", "zonal", "standard"])

@@ -99,6 +99,7 @@ def test_a_change_gets_no_credit_for_a_pod_that_fits_anyway(tmp_path):
     assert try_changes(assistant, add(node("b", cpu="100m"))) == ("no improvement", {})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_quota", [False, True])
 def test_a_rollout_that_is_stuck_with_all_old_pods_ready_can_be_fixed(tmp_path, is_quota):
     _, *old = running(deployment("web", 1, 3), "a")
@@ -154,6 +155,7 @@ def test_a_crash_is_never_called_fixed(tmp_path):
         assert effects["web"] in ("unknown", "not simulated")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("tried", "note"),
     [

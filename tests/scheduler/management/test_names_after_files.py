@@ -82,6 +82,7 @@ def namespaces(tmp_path):
     return written(tmp_path, [node("a"), *pods, _move(deployment("cart", 1), "shop")])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("line", "key"),
     [

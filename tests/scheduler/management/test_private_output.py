@@ -20,11 +20,13 @@ def redirect(path, *arguments):
     return stat.S_IMODE(path.stat().st_mode)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("options", "mode"), [((), 0o600), (("--redact",), 0o644)])
 def test_a_dump_is_private_unless_it_is_redacted(api, tmp_path, options, mode):
     assert redirect(tmp_path / "out", "dump", f"--kubeconfig={api.kubeconfig}", *options) == mode
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(
     ("command", "mode"),

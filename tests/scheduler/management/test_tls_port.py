@@ -70,6 +70,7 @@ def test_only_a_start_renews_a_certificate_that_will_soon_expire(monkeypatch):
     assert locate_kube_server().certificate != old.certificate
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("text", [None, b"", b"\xff", b"https://127.0.0.1:99999"])
 @pytest.mark.parametrize(
     ("names", "changed"), [("tls.pem", "certificate"), ("tls-url", "address"), ("tls.pem tls-url", "address")]

@@ -104,6 +104,7 @@ def test_a_stored_cluster_is_read_and_not_changed(capsys):
     assert cluster.seq == seq
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(
     ("extra", "options", "reason"),
@@ -123,6 +124,7 @@ def test_a_stored_cluster_and_its_branches_remember_what_the_import_left_out(cap
     assert reason in result.unknowns[0]
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize(("version", "is_accepted"), [("1.36", False), ("1.37", True)])
 def test_a_configuration_is_checked_for_the_version_of_a_stored_cluster(capsys, tmp_path, version, is_accepted):

@@ -66,6 +66,7 @@ def test_admission(policy, new, expected):
     assert bool(error) == bool(expected)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("command", ["explain", "simulate"])
 @pytest.mark.parametrize(
     ("name", "expected"),
@@ -85,6 +86,7 @@ def test_a_new_volume_becomes_available():
     assert json.loads(run("simulate", "-f", path_of("fresh-volume"), "-o", "json"))["bindings"] == {"shop/db": "birch"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("manifest", "counts"),
     [

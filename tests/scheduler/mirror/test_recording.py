@@ -70,6 +70,7 @@ def test_a_binding_is_on_the_real_clock_and_does_not_start_the_pod(feed):
     feed.check()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("node", "spec", "verdict", "rank", "reasons"),
     [

@@ -81,6 +81,7 @@ def test_unsaved_changes_end_with_a_refresh_or_with_their_object(cluster, pod):
     assert not pod.node.unschedulable
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("prefetched", [(), ("pods",), (Prefetch("pods", Pod.objects.order_by("name")),)])
 def test_a_nodes_pods_creates_pods_on_it(cluster, prefetched):
     node = Node.objects.prefetch_related(*prefetched).get(name="b")
@@ -156,6 +157,7 @@ def bind_form(model, data, instance=None):
     return modelform_factory(model, fields=list(data))(data, instance=instance)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("model", "data", "field"),
     [

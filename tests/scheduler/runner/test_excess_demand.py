@@ -68,6 +68,7 @@ def test_demand_is_compared_with_what_the_nodes_could_hold(replicas, cpu, more, 
     assert bool(excess_demand.find_excess_demand(world.simulation)) is is_excess
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("sizes", "total"), [((600, 700), None), ((600, 800), 1_400)])
 def test_the_workloads_count_together(sizes, total):
     world = World()

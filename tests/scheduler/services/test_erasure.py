@@ -43,6 +43,7 @@ def cluster():
     return created
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "delete",
     [

@@ -223,6 +223,7 @@ def test_a_quota_refuses_a_pod_of_a_scenario_and_lets_a_rollout_go_on_once_a_pod
     assert len(answer["bindings"]) == 1
 
 
+@pytest.mark.sweep
 @stored
 @pytest.mark.parametrize("way", ["file", "scenario", "apply", "create"])
 def test_a_claim_binds_whichever_way_it_comes_in(way, capsys, tmp_path):
@@ -349,6 +350,7 @@ def test_each_effect_of_a_condition_is_one_action_to_undo(capsys):
     ]
 
 
+@pytest.mark.sweep
 @stored
 @pytest.mark.parametrize(
     ("change", "action", "left"),

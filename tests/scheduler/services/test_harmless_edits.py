@@ -104,6 +104,7 @@ def test_a_harmless_edit_at_any_moment_changes_no_other_pod(name):
             assert run_to_end(start, seed, edit, step)[1] == expected, (seed, edit.__name__, step)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_keyed", [True, False])
 def test_only_keyed_draws_keep_the_other_pods(is_keyed):
     start = load_state("ties.json")

@@ -197,6 +197,7 @@ def test_simulate_drains_within_budgets_and_grace_periods_and_lists_refusals(tmp
     assert [step["reason"] for step in answer["refused_steps"]] == ["Job default/batch does not exist"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("action", "max_unavailable", "text"),
     [("drain", 0, "does not finish"), ("drain", 1, "2 pods"), ("uncordon", 1, "leave every object as it is")],

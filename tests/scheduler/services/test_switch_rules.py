@@ -161,6 +161,7 @@ def test_the_requests_of_a_command_have_one_switch_and_are_skipped_singly(cluste
     assert list_pods(cluster, "missing") == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_past", [False, True])
 def test_a_fix_that_waits_is_one_edit_that_can_be_repeated(is_past):
     cluster = create(node("n1"), node("n2"), *running(deployment("web", 2, "1500m"), "n1", "n2"), pod("big", cpu="3"))

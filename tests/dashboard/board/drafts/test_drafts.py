@@ -73,6 +73,7 @@ def test_several_numbers_make_one_edit_that_has_both_values(admin_client):
     assert (status["allocatable"]["cpu"], status["capacity"]["cpu"]) == ("7.9", "8")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("value", "name"), [("100", "high"), ("7", "priority-7")])
 def test_a_priority_gets_a_class_in_a_replacement_or_the_owners_template(admin_client, value, name):
     cluster = create_shop(priority_class("high", 100), *running(deployment("api", 1), "n"))
@@ -128,6 +129,7 @@ def test_a_limit_follows_its_request_only_if_it_must(admin_client, limit, typed,
     assert (resources["requests"]["cpu"], resources["limits"]["cpu"]) == (typed, then)
 
 
+@pytest.mark.slow
 def test_a_backoff_repeats_the_run_up_to_the_shown_time_however_often_it_changes(admin_client):
     cluster = DEMOS["tour"]()
     take_steps(cluster, 6)

@@ -97,6 +97,7 @@ def test_storage_in_use_is_said_to_stay(admin_client, tmp_path, key, verdict, no
     assert bool(load_edit_warnings(cluster)) == (verdict == "unknown")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", ["bare", "db-0"])
 def test_a_pod_that_a_finalizer_keeps_is_unknown_until_that_is_removed(admin_client, tmp_path, name):
     *db, member = running(workload("StatefulSet", "db", 1), "b1")

@@ -20,6 +20,7 @@ def build_members(replicas):
     return manifest
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("replicas", [2, 3])
 def test_no_member_counts_after_run(tmp_path, admin_client, replicas):
     cluster = import_objects(tmp_path, [build.node("a"), GROUP, build_members(replicas)])

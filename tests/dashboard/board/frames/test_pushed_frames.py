@@ -75,6 +75,7 @@ async def take(browser):
     return message
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("most_rows", "part", "mark"), [(12, "stage", '"bar"'), (2, "picture", "data-node=")])
 async def test_a_frame_carries_only_the_nodes_that_changed(cluster, monkeypatch, most_rows, part, mark):
     monkeypatch.setattr("dashboard.board.stage.start.MAX_SMALL_NODES", most_rows)
@@ -99,6 +100,7 @@ async def test_the_list_is_sent_only_when_it_is_open(cluster):
     await browser.leave()
 
 
+@pytest.mark.slow
 async def test_a_shared_frame_crosses_no_rights_masking_or_hidden_answers(cluster, monkeypatch):
     built = []
 
@@ -125,6 +127,7 @@ async def test_a_shared_frame_crosses_no_rights_masking_or_hidden_answers(cluste
         await browser.leave()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "end_login",
     [
@@ -313,6 +316,7 @@ async def test_writes_wait_for_no_frame_that_a_reader_asks_for(cluster, delaying
     assert delaying == [False] * 7
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("query", "count"), [("", 1), ("at={latest}", 0), ("at=1", 0)])
 async def test_writes_wait_for_one_frame_of_the_present_after_a_write(cluster, delaying, query, count):
     latest = (await Cluster.objects.aget()).seq

@@ -89,6 +89,7 @@ def test_an_edit_has_no_second_entry_for_its_own_writes(admin_client):
     assert [entry["tone"] for entry in fetch_list(admin_client)["entries"]] == ["edit", "edit"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("workloads", "entries"), [(14, 14), (15, 1)])
 def test_a_long_chapter_stops_telling_workloads_apart(admin_client, workloads, entries):
     settle(a_cluster(2, workloads, 0, "demo"))

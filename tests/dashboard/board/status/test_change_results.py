@@ -118,6 +118,7 @@ def test_an_edit_during_the_run_of_another_has_its_own_result(admin_client):
     assert read_detail(frame["status"], "Edit 2").endswith("1 pod in all stayed Pending.")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("role", ["operator", "viewer"])
 def test_a_run_without_a_forecast_claims_no_cause_until_the_late_frame_has_its_result(role):
     client, cluster = log_in(create_user("user", role)), create_settled()
@@ -190,6 +191,7 @@ def test_the_stage_explains_none_of_several_changed_workloads(admin_client):
     assert (frame["cycle"], frame["stage"]["last_cycle"][0]) == (None, 6)  # the last one placed a pod of `late`
 
 
+@pytest.mark.slow
 def test_a_drain_is_named_as_finished_once_its_nodes_are_empty(admin_client):
     cluster = create_settled(build_workload("web", 8))
     send_edit(admin_client, "drain", "zone:zone-0")
@@ -341,6 +343,7 @@ def test_a_changed_weight_is_not_credited_with_what_happens_without_it(admin_cli
     assert read_headline(admin_client, "tour").endswith("2. shop/checkout and 1 pod of shop/web went to other nodes.")
 
 
+@pytest.mark.slow
 def test_after_a_switch_the_run_ends_on_the_result_of_the_selected_edit(admin_client):
     cluster = create_settled(build_workload("web", 1))
     for manifest in (a_pod("huge", cpu="99"), build_workload("web", 3)):

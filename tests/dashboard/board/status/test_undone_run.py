@@ -10,6 +10,7 @@ from tests.scheduler.playing import read_head
 pytestmark = pytest.mark.django_db
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("page", ["board", "quiet", "admin"])
 def test_only_a_moment_that_was_cleared_is_called_undone(admin_client, page):
     cluster = a_cluster(2, 3, 0, "demo")

@@ -77,6 +77,7 @@ def make_disruptive_edit(cluster, rng):
         make_random_edit(cluster, rng)
 
 
+@pytest.mark.slow
 @pytest.mark.sweep
 @pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK)
 def test_the_fewest_ready_pods_and_their_time_are_those_of_a_count_at_every_event(name, seed):
@@ -113,6 +114,7 @@ def read_dips(frame):
     return {name: line["dip"]["text"] for name, line in index_lines(frame).items() if "dip" in line}
 
 
+@pytest.mark.slow
 def test_a_lost_zone_tells_its_worst_moment_before_and_after_the_run(admin_client, admin_user):
     finish_run(cluster := DEMOS["rollout"]())
     lose(cluster, Selected("zone", "eu-west-1b"), admin_user)
@@ -146,6 +148,7 @@ def test_a_brief_dip_does_not_hide_a_long_shortage(admin_client, admin_user):
     assert note.endswith("In this run, shop/storefront was short for 5m31s, with only 6 of 8 replicas ready for 1s.")
 
 
+@pytest.mark.slow
 def test_no_later_edit_hides_a_worst_moment(admin_client, admin_user):
     finish_run(cluster := DEMOS["rollout"]())
     lose(cluster, Selected("zone", "eu-west-1a"), admin_user)
@@ -184,6 +187,7 @@ def test_a_result_names_the_workloads_that_stay_down(admin_client):
     )
 
 
+@pytest.mark.slow
 def test_a_rollback_counts_every_deleted_pod(admin_client):
     cluster = create_cluster(build_workload("web", 8, "100m"))
     marked = {"name": "default", "annotations": {"podium.dev/failing-images": "app:missing"}}

@@ -106,6 +106,7 @@ def test_a_line_has_the_root_cause_and_not_the_filters_reason(admin_client):
     assert "mismatch" not in str(frame["run_list"])
 
 
+@pytest.mark.slow
 def test_a_victims_line_names_the_workload_that_preempted_it(admin_client):
     cluster = create_cluster(build_workload("low", 2, "3"))
     frames = play_edit(admin_client, cluster, build_workload("high", 2, "3", priority=9))
@@ -153,6 +154,7 @@ def test_a_reader_gets_the_same_lines_without_a_sensitive_value(admin_client):
     assert "hunter2" not in str(masked)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("changes_rules", [True, False])
 def test_a_change_of_placement_rules_ends_on_its_last_cycle(admin_client, changes_rules):
     term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["node-1"]}]}

@@ -69,6 +69,7 @@ def test_a_pod_with_one_node_or_none_is_promised_no_scores(cpu):
     assert load_rows(cluster)["next_cycle"]["empty_scores"] is None
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("nodes", "pods"), [(0, 1), (2, 0), (25, 1)])
 def test_a_frame_needs_a_queued_pod_and_a_row_for_each_node(nodes, pods):
     assert "next_cycle" not in load_rows(a_cluster(nodes, pods, 0))
