@@ -27,6 +27,7 @@ from django.urls import Resolver404, resolve
 
 from dashboard.api import is_api
 from dashboard.uploads import Application, Message, Receive, Send, accepts_html
+from scheduler.engine.errors import Refused
 from scheduler.engine.values.integers import parse_whole_number
 
 EXPENSIVE_ROUTES = frozenset(
@@ -397,6 +398,17 @@ class GivingWay:
             sleep(_POLL_SECONDS)
             if monotonic() - began > pause:
                 self._working_until = monotonic() + pause / 2
+
+
+def limit_to_head_start() -> Callable[[str, int, int], None]:
+    """Return a progress callback that raises `Refused` once this thread's work is no longer short."""
+    end = thread_time() + _HEAD_START_SECONDS
+
+    def check_time(stage: str, done: int, total: int) -> None:
+        if thread_time() > end:
+            raise Refused("it takes too long.")
+
+    return check_time
 
 
 async def _send_busy(scope: Message, send: Send) -> None:

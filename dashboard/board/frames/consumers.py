@@ -184,12 +184,13 @@ class FrameConsumer(ClusterConsumer):
         self._checked_stamp = status.stamps[self.viewer]
         if not progress and self._checked_stamp == self._shown["stamp"]:
             return False
-        if are_board_threads_busy() and (progress or self._is_amid_run(feed, cluster)):
+        is_busy = are_board_threads_busy()
+        if is_busy and (progress or self._is_amid_run(feed, cluster)):
             if not progress:
                 feed.repeat_news()
                 feed.rest(_LONGEST_REST_SECONDS)
             return False
-        occasion = Occasion.SCORING if progress else Occasion.USUAL
+        occasion = Occasion.SCORING if progress else Occasion.BUSY if is_busy else Occasion.USUAL
         written_seq = min(self._find_written_seq(cluster.seq), cluster.seq)  # an edit may be newer than the status
         frame, seconds = await self._shared.build(cluster, status.revision, view, rights, occasion, written_seq)
         if frame is None and view.at and view is self._view:

@@ -30,7 +30,7 @@ from dashboard.board.table.schemas import WorkloadTable
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.cycles.rows.step import load_question_rows, load_step_rows
 from dashboard.cycles.schemas import RowsView
-from dashboard.load import GivingWay
+from dashboard.load import GivingWay, limit_to_head_start
 from dashboard.queue.presenters.page import build_queues
 from dashboard.timeline.presenters.axis import format_time
 from dashboard.timeline.presenters.picture import Scene, load_workload_lanes, present_timeline
@@ -38,6 +38,7 @@ from dashboard.timeline.presenters.results import Result, draw_result
 from dashboard.timeline.presenters.selection import SelectedRuns, find_selected_runs
 from scheduler import store
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.errors import PodiumError
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.selectors.edit_effects import NO_EFFECTS, read_effects
@@ -67,6 +68,8 @@ class Occasion(Enum):
     FIRST = auto()
     """For a page's HTML. It leaves out what would keep the browser blank."""
     USUAL = auto()
+    BUSY = auto()
+    """With a forecast that ends quickly, because the answer to a busy server's next request would be outdated."""
     SCORING = auto()
     """The open cycle before its scores, which the workers' progress fills in."""
     LATE = auto()
@@ -96,8 +99,9 @@ class FramePresenter:
         Pass the `stamp` if it was read together with the cluster's row. Otherwise it is computed.
         """
         with limit_values(lambda: self.rights.views_values):
-            if self.occasion is Occasion.LATE:
+            if self.occasion is Occasion.LATE or (self.occasion is Occasion.BUSY and self._try_short_forecast()):
                 self._play_forecast()  # it ends if it finds a later edit, so it must not keep rows
+                stamp = ""  # saving a forecast changes it
             with keep_rows():
                 return self._build(stamp)
 
@@ -212,6 +216,17 @@ class FramePresenter:
         shown = as_of(self.cluster, self.seq) if self._past else self.cluster
         complete_forecast(shown, self.bar, can_write=self.rights.change_cluster)
         del self.line, self._steps
+
+    def _try_short_forecast(self) -> bool:
+        """Compute and cache the forecast that a small cluster's line awaits, and return whether it ended quickly."""
+        with keep_rows():
+            if self._is_running or self._past or self._is_large() or not (self.bar and self.line.awaits_forecast):
+                return False
+        try:
+            forecasts.get_forecast(self.cluster, self.bar.comparison, limit_to_head_start())
+        except PodiumError:
+            return False
+        return True
 
     def _is_large(self) -> bool:
         """Return whether the cluster's nodes and pods together are more than `_MAX_QUICK_OBJECTS`."""

@@ -262,6 +262,23 @@ async def test_an_unscored_frame_is_skipped_if_its_cycle_ends_while_it_is_built(
     assert feed.take_news()
 
 
+@pytest.mark.parametrize(
+    ("is_busy", "seconds", "is_awaited"), [(True, 3600, False), (True, -1, True), (False, 3600, True)]
+)
+async def test_only_a_busy_server_pushes_a_forecast_and_only_a_short_one(
+    cluster, monkeypatch, is_busy, seconds, is_awaited
+):
+    monkeypatch.setattr("dashboard.board.frames.consumers.are_board_threads_busy", lambda: is_busy)
+    monkeypatch.setattr(load, "_HEAD_START_SECONDS", seconds)
+    await sync_to_async(services.nodes_cordon)(cluster.pk, ["node-0"])
+    browser = await subscribe(user=await create_user("ann", "view_cluster", "change_cluster"))
+    frame = (await take(browser))["parts"]
+    assert frame["awaits_simulation"] is is_awaited
+    assert "No forecast" not in frame["status"]
+    assert await cluster.edits.filter(forecast__isnull=True).aexists() is is_awaited
+    await browser.leave()
+
+
 async def test_a_busy_server_drops_only_the_frames_in_the_middle_of_a_run(cluster, monkeypatch):
     monkeypatch.setattr("dashboard.board.frames.consumers.are_board_threads_busy", lambda: True)
     consumer, viewer, feed = FrameConsumer(), poller.Viewer(cluster.pk, "", True), Feed(0)
